@@ -8,6 +8,7 @@
 //! - *An address that makes this machine ask its cloud for credentials, or that reads them*: the servers
 //!   for credentials are only asked for the user's own addresses.
 //! - *A listing or error message without an end*, which the library would read into memory: cut off.
+//! - *An error that repeats the credentials of the request*: they are masked.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -19,13 +20,14 @@ use object_store::client::{
     HttpClient, HttpConnector, HttpError as StoreHttpError, HttpErrorKind, HttpRequest,
     HttpResponse, HttpResponseBody, HttpService,
 };
+use reqwest::header::HeaderMap;
 use reqwest::{Method, Response};
 use url::{Host, Url};
 
 use crate::http::exchange::{AttemptError, SLOWEST_UPLOAD, receive};
 use crate::http::object_listing::{has_usable_token, without_directories};
 use crate::http::{Client, HttpError, SpecifiedBy, TransportError, TransportKind, realm};
-use crate::secret::RedactedUrl;
+use crate::secret::{RedactedUrl, Secret};
 
 /// Only a cloud's own machines have a server for credentials, and it is beside them.
 const CREDENTIALS_WAIT: Duration = Duration::from_secs(2);
@@ -83,6 +85,7 @@ impl Service {
         let sender = client.client_for(client.packages(), &url, client.by()).await?;
         log::info!("{} `{}`", head.method, RedactedUrl::of(&url));
         let is_get = head.method == Method::GET;
+        let secrets = secrets_of(&url, &head.headers);
         let sending = sender.request(head.method, url.clone()).headers(head.headers);
         let sending = sending.body(reqwest::Body::wrap(body)).send();
         let response = match receive(sending, &url, TransportKind::Stalled, limit).await {
@@ -104,8 +107,10 @@ impl Service {
         let body = if is_get && status.is_success() && !is_listing(&url) {
             let body = reqwest::Body::from(response).map_err(move |error| broken(&url, &error));
             HttpResponseBody::new(body)
-        } else {
+        } else if status.is_success() {
             self.read(response, &url).await?.into()
+        } else {
+            without_secrets(&self.read(response, &url).await?, &secrets).into()
         };
         let mut answer = HttpResponse::new(body);
         *answer.status_mut() = status;
@@ -132,6 +137,20 @@ impl Service {
         }
         Ok(if is_listing(url) { without_directories(&answer) } else { answer.into_owned() })
     }
+}
+
+/// The tokens and signatures in a request.
+fn secrets_of(url: &Url, headers: &HeaderMap) -> Vec<Secret> {
+    let fields = ["authorization", "x-amz-security-token"].into_iter();
+    let fields = fields.filter_map(|name| headers.get(name)?.to_str().ok()?.rsplit(' ').next());
+    let pairs = url.query_pairs().filter(|(key, _)| key == "sig" || key == "WebIdentityToken");
+    fields.map(Secret::new).chain(pairs.map(|(_, value)| Secret::new(value))).collect()
+}
+
+/// The code and message of an error. After these, S3 repeats the request in several encodings.
+fn without_secrets(error: &str, secrets: &[Secret]) -> Vec<u8> {
+    let start = error.split_inclusive("</Message>").next().filter(|it| it.contains("<Code>"));
+    secrets.iter().fold(start.unwrap_or(error).into(), |text, secret| secret.masked_in(text))
 }
 
 /// Whether the answer is a list of objects. All others to `GET` are objects, which the library does not
@@ -198,5 +217,14 @@ mod tests {
                 assert_eq!(matches!(error, HttpError::Offline { .. }), is_tried, "{host}");
             }
         }
+    }
+
+    #[test]
+    fn errors_do_not_repeat_credentials() {
+        let mut headers = HeaderMap::new();
+        headers.insert("x-amz-security-token", "session-token".parse().unwrap());
+        let secrets = secrets_of(&"https://h/?sig=signature".parse().unwrap(), &headers);
+        let error = "<Code>C</Code><Message>session-token signature</Message><Bytes>73 65</Bytes>";
+        assert_eq!(without_secrets(error, &secrets), b"<Code>C</Code><Message>*** ***</Message>");
     }
 }

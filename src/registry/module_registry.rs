@@ -180,7 +180,7 @@ impl ModuleRegistryClient {
         let refused = |reason| ModuleRegistryError::Location {
             addr: Box::new(addr.clone()),
             version: Box::new(version.clone()),
-            got: masked_url(&named.location.chars().take(200).collect::<String>()),
+            got: masked_url(&named.location).chars().take(200).collect(),
             reason,
         };
         let by = SpecifiedBy::Others;

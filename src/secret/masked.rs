@@ -57,14 +57,22 @@ pub fn masked_url(url: &str) -> String {
     format!("{getter}{scheme}{login}@{rest}")
 }
 
-/// Finds the start and the end of the next URL.
+/// Finds the start and the end of the next URL, or of a query without one.
 fn next_url(text: &str) -> Option<(usize, usize)> {
-    let colons = text.match_indices(':').map(|(at, _)| at);
-    let (start, colon) = colons
-        .map(|colon| (name_start(&text[..colon]), colon))
-        .find(|&(start, colon)| begins_url(text, start, colon))?;
-    let end = colon + url_length(&text[colon..], quote_before(&text[..start]));
+    let (start, mark) = text.match_indices([':', '?', ';']).find_map(|(at, mark)| {
+        let start = if mark == ":" { name_start(&text[..at]) } else { at };
+        let begins =
+            if mark == ":" { begins_url(text, start, at) } else { is_pair(&text[at + 1..]) };
+        begins.then_some((start, at))
+    })?;
+    let end = mark + url_length(&text[mark..], quote_before(&text[..start]));
     Some((start, end))
+}
+
+/// Whether the text starts with `NAME=`.
+fn is_pair(text: &str) -> bool {
+    let name = name_length(text);
+    name > 0 && text[name..].starts_with('=')
 }
 
 /// Whether the character can be part of a scheme, user or host name.
@@ -84,7 +92,8 @@ fn name_start(text: &str) -> usize {
 
 fn begins_url(text: &str, start: usize, colon: usize) -> bool {
     let before = text[..start].chars().next_back();
-    let begins_word = before.is_none_or(|c| !matches!(c, '/' | '@' | '\\') && !c.is_alphanumeric());
+    let begins_word = before.is_none_or(|c| !matches!(c, '/' | '@' | '\\') && !c.is_alphanumeric())
+        || ["//", "./"].iter().any(|it| text[..start].ends_with(it));
     start < colon
         && (scheme_length(&text[start..]) > 0 || (begins_word && is_bare_login(&text[start..])))
 }
@@ -108,13 +117,10 @@ fn is_port(text: &str) -> bool {
     rest.len() < text.len() && (rest.is_empty() || rest.starts_with(AUTHORITY_ENDS))
 }
 
-/// The quotation mark before the URL that follows `text`, skipping a getter such as `git::`.
+/// The quotation mark that opens the word at the end of `text`.
 fn quote_before(text: &str) -> Option<char> {
-    let mut text = text;
-    while let Some(getter) = text.strip_suffix("::") {
-        text = &getter[..name_start(getter)];
-    }
-    text.chars().next_back().filter(|c| "`'\"".contains(*c))
+    let mut word = text.chars().rev().take_while(|c| !c.is_whitespace());
+    word.find(|c| "`'\"".contains(*c))
 }
 
 /// The length of the URL at the start of `text`: up to the closing quotation mark, or else to the
@@ -149,12 +155,12 @@ fn getter_length(url: &str) -> usize {
     }
 }
 
-/// The length of `SCHEME://`, or 0 if there is none. After `https:`, URL parsers accept any number
+/// The length of `SCHEME://` or `//`, or 0 if there is none. After `https:`, URL parsers accept any number
 /// of slashes and backslashes.
 fn scheme_length(url: &str) -> usize {
     let name = name_length(url);
     let Some(rest) = url[name..].strip_prefix(':').filter(|_| name > 0) else {
-        return 0;
+        return if url.starts_with("//") { 2 } else { 0 };
     };
     let slashes = rest.len() - rest.trim_start_matches(['/', '\\']).len();
     if ["http", "https"].contains(&url[..name].to_ascii_lowercase().as_str()) {
@@ -217,7 +223,10 @@ fn is_ssh_user(scheme: &str, login: &str) -> bool {
 /// Masks the values in queries and fragments.
 fn masked_query(address: &str) -> String {
     let (path, mut rest) = address.split_at(address.find(PAIR_STARTS).unwrap_or(address.len()));
-    let mut shown = path.to_owned();
+    let mut shown = match path.split_once(';') {
+        Some((path, pair)) if is_pair(pair) => format!("{path};{}", masked_pair(pair)),
+        Some(_) | None => path.to_owned(),
+    };
     let mut separator = '?';
     while let Some(start) = rest.chars().next() {
         let behind = &rest[1..];
@@ -235,12 +244,15 @@ fn masked_query(address: &str) -> String {
 fn masked_pair(pair: &str) -> String {
     match pair.split_once('=') {
         Some((key, value)) if SHOWN_KEYS.contains(&key) => {
-            let hides_login = value.contains("%40") && value.contains("%2");
-            let value = if hides_login { "***" } else { &masked(value) };
+            // An encoded login, or another query.
+            let upper = value.to_ascii_uppercase();
+            let hides_secret = (upper.contains("%40") && upper.contains("%2"))
+                || ["%3F", "%3D", "="].iter().any(|mark| upper.contains(mark));
+            let value = if hides_secret { "***" } else { &masked(value) };
             format!("{key}={value}")
         }
-        // Programs that write a query anew add a `=` to a secret without a name.
-        Some((_, "")) => "***".to_owned(),
+        // A secret without a name can end with `=`, and programs that rewrite a query add one.
+        Some((_, "" | "=" | "%3D" | "%3d")) => "***".to_owned(),
         Some((key, _)) => format!("{key}=***"),
         None if SHOWN_KEYS.contains(&pair) => pair.to_owned(),
         None => "***".to_owned(),
@@ -258,6 +270,12 @@ mod tests {
             ("https://u:p@h/a.zip?X=abc#frag", "https://***@h/a.zip?X=***#***"),
             ("https://h/a.zip?hunter2", "https://h/a.zip?***"),
             ("https://h/a.zip?hunter2=", "https://h/a.zip?***"),
+            ("https://h/a.zip?hunter2==", "https://h/a.zip?***"),
+            ("https://h/a?checksum=file:https%3A%2F%2Fh%3Fsig%3Dx", "https://h/a?checksum=***"),
+            ("https://h/a?archive=zip;sig=x", "https://h/a?archive=***"),
+            ("https://h/a;jsessionid=x", "https://h/a;jsessionid=***"),
+            ("example.com/a?ref=v1&sshkey=x", "example.com/a?ref=v1&sshkey=***"),
+            ("//u:p@h/a", "//***@h/a"),
             ("https://token@h/a//b", "https://***@h/a//b"),
             ("git::ssh://git@h/a.git?ref=v1&sshkey=A", "git::ssh://git@h/a.git?ref=v1&sshkey=***"),
             ("git::ssh://git:pw@h/a.git", "git::ssh://***@h/a.git"),
@@ -306,6 +324,8 @@ mod tests {
     #[test]
     fn logins_that_are_cut_off_or_lack_their_scheme_are_masked() {
         for (text, expected) in [
+            ("write `./ssh://h/a?sshkey=a\nb`", "write `./ssh://h/a?sshkey=***`"),
+            ("no tag `main?sshkey=a b`", "no tag `main?sshkey=***`"),
             ("https://ci:hunter2", "https://***@"),
             ("source ci:hunter2@example.com/x", "source ***@example.com/x"),
             ("git::ci:hunter2@example.com/x", "git::***@example.com/x"),

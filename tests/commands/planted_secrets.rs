@@ -133,7 +133,23 @@ fn no_secret_is_shown_or_left_anywhere() {
     }
     run(&["verify", "-vv", "--mirror", "mirror"], Some(0));
     run(&["explain", "-vv", &format!("{HOST}/acme/net")], None);
-    run(&["cache", "info", "-vv", "--json"], Some(0));
+    for command in [
+        &["-C", "root", "list"][..],
+        &["list", "--mirror", "mirror"],
+        &["prune", "--mirror", "mirror"],
+        &["versions", &format!("{HOST}/acme/net")],
+        &["auth", "status"],
+        &["cache", "info"],
+        &["cache", "verify"],
+        &["cache", "gc"],
+    ] {
+        for output in ["-vv", "--json"] {
+            run(&[command, &[output]].concat(), Some(0));
+        }
+    }
+    for command in ["login", "logout"] {
+        run(&[command, "-vv", HOST], None);
+    }
     let shown = shown.concat();
     let mut found: Vec<String> = traces().into_iter().filter(|it| shown.contains(it)).collect();
     assert_eq!(found, [""; 0], "{shown}");

@@ -345,5 +345,5 @@ fn format_of_content(path: &Path) -> Result<ModuleFormat, ModuleFetchError> {
 }
 
 fn shortened(text: &str) -> String {
-    masked_url(&text.chars().take(200).collect::<String>())
+    masked_url(text).chars().take(200).collect()
 }
