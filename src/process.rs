@@ -66,15 +66,30 @@ fn own_group(command: &mut Command) {
     command.process_group(0);
 }
 
+/// Kills the group of a process, and the groups that its descendants have made, as `timeout` does.
 #[cfg(unix)]
 fn kill_group(id: u32) {
     use rustix::process::{Pid, Signal, kill_process_group};
 
-    let group = i32::try_from(id).ok().and_then(Pid::from_raw);
-    // The group may have just ended.
-    if let Some(Err(error)) = group.map(|group| kill_process_group(group, Signal::KILL)) {
-        log::debug!("cannot end process group {id}: {error}");
+    let mut tree = vec![id];
+    let mut next = 0;
+    while let Some(&parent) = tree.get(next) {
+        tree.extend(children(parent));
+        next += 1;
     }
+    for leader in tree.into_iter().filter_map(|id| Pid::from_raw(id.try_into().ok()?)) {
+        // Most processes lead no group, and others may have just ended.
+        let _ = kill_process_group(leader, Signal::KILL);
+    }
+}
+
+/// Only Linux lists them.
+#[cfg(unix)]
+fn children(id: u32) -> Vec<u32> {
+    let threads = std::fs::read_dir(format!("/proc/{id}/task")).into_iter().flatten().flatten();
+    let lists: String =
+        threads.flat_map(|it| std::fs::read_to_string(it.path().join("children"))).collect();
+    lists.split_whitespace().flat_map(str::parse).collect()
 }
 
 #[cfg(target_os = "linux")]

@@ -100,7 +100,9 @@ mod tests {
         let pipe = root.path().join("pipe");
         let name = pipe.display();
         shell(&format!("mkfifo '{name}'")).status().await.unwrap();
-        let mut helper = shell(&format!("(echo x; exec sleep 999) > '{name}' & wait"));
+        let apart = if Path::new("/proc/thread-self/children").exists() { "setsid" } else { "" };
+        let mut helper =
+            shell(&format!("{apart} sh -c 'echo x; exec sleep 999' > '{name}' & wait"));
         let started = async {
             let mut pipe = File::open(&pipe).await.unwrap();
             pipe.read_u8().await.unwrap();

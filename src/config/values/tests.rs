@@ -104,6 +104,8 @@ fn time_and_memory_of_hostile_expressions_are_charged() {
     let text = r#"indent(1000000, "\n")"#;
     for expression in [
         format!("[for x in range(1000) : length({text})]"),
+        format!(r#"replace("{}", "/(.+)/", "{}")"#, "a".repeat(200_000), "$1".repeat(300_000)),
+        format!(r#"regex("{}", "{}")"#, "(a?)".repeat(1000), "a".repeat(1000)),
         format!("[for t in [{text}] : [for x in range(1000) : length(t)]]"),
         "[for l in [range(1000)] : [for x in range(1000) : can([for y in l : y.a])]]".to_owned(),
     ] {

@@ -18,7 +18,7 @@ use crate::ops::modules::origins::ModulePackage;
 use crate::ops::modules::put::{copy, put};
 use crate::ops::modules::releases::{OfflineVersions, cached_release, note_release};
 use crate::ops::{ModuleInstallError, ModuleOrigins, Reporter};
-use crate::package::{ModuleArchiveError, placeable_size};
+use crate::package::{ModuleArchiveError, PlacedSize, placeable_size};
 use crate::registry::{DirectArchive, NamedModule};
 use crate::source::{GotModule, ModuleFetchError, Subdir};
 use crate::store::{ModuleKey, ModuleReleases, PackageCache};
@@ -52,8 +52,7 @@ impl PackageOrigin {
 struct Use {
     dir: RootedPath,
     received: Received,
-    /// The disk space that a copy needs.
-    size: u64,
+    size: PlacedSize,
     /// Whether the source points to this package now, as far as it was asked.
     is_current: bool,
 }
@@ -121,9 +120,8 @@ impl<'g> ModulePackages<'g> {
         if found.dir != *target {
             check_package(&found.received, locked).await?;
             let way = copy(found.dir.clone().into(), target.to_owned()).await?;
-            if way == Placement::Copy {
-                self.budget.take(found.size)?;
-            }
+            let size = found.size;
+            self.budget.take(if way == Placement::Copy { size.whole } else { size.shared })?;
             note_use(&mut *uses.lock().await, Use { dir: target.to_owned(), ..found });
         }
         let package = target.to_owned();
@@ -216,7 +214,7 @@ impl<'g> ModulePackages<'g> {
         };
         let received = Received { identity: got.identity(), whole: target.into() };
         let size = size_of(&got, content).await?;
-        self.budget.take(size)?;
+        self.budget.take(size.whole)?;
         put(got, staged, target, compared).await?;
         let placed = Use { dir: target.to_owned(), received, size, is_current };
         note_use(&mut uses, placed.clone());
@@ -290,10 +288,10 @@ impl<'g> ModulePackages<'g> {
 }
 
 /// The disk space that a package takes. A link to a local directory takes none.
-async fn size_of(got: &GotModule, content: RootedPath) -> Result<u64, ModuleInstallError> {
+async fn size_of(got: &GotModule, content: RootedPath) -> Result<PlacedSize, ModuleInstallError> {
     match got {
         GotModule::Files(_) => Ok(on_blocking_pool(move || placeable_size(&content)).await?),
-        GotModule::Link(_) => Ok(0),
+        GotModule::Link(_) => Ok(PlacedSize::default()),
     }
 }
 

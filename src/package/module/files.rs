@@ -21,6 +21,16 @@ use crate::failure::{Advice, ExitCode, Failure};
 const OF_GIT: &str = ".git";
 /// The disk space that an entry needs in addition to its content.
 const ENTRY_BYTES: u64 = 4 << 10;
+/// The disk space for another name of a file.
+const NAME_BYTES: u64 = 512;
+
+/// The disk space that a package needs, in bytes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct PlacedSize {
+    pub whole: u64,
+    /// For a copy that shares its files with another one, but has its own directories.
+    pub shared: u64,
+}
 
 /// Why the files of a module cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -75,14 +85,16 @@ pub fn package_size(dir: &Path) -> Result<u64, ModuleFilesError> {
 }
 
 /// Like [`package_size`], but fails if the package must not be placed.
-pub fn placeable_size(dir: &Path) -> Result<u64, ModuleFilesError> {
+pub fn placeable_size(dir: &Path) -> Result<PlacedSize, ModuleFilesError> {
     let found = ModuleFiles::below(dir, ModuleLimits::default())?;
     if let Some(repository) = found.repository {
         let path = repository.strip_prefix(dir).unwrap_or(&repository);
         let path = Path::new(".").join(path);
         return Err(ModuleFilesError::Repository { path });
     }
-    Ok(found.size())
+    let files = found.files.iter().filter(|it| it.kind.is_file()).count();
+    let shared = ENTRY_BYTES * (found.entries - files) as u64 + NAME_BYTES * files as u64;
+    Ok(PlacedSize { whole: found.size(), shared })
 }
 
 /// Whether the files below `dir` are within the limits so far; more may be arriving. Blocks.
@@ -214,6 +226,12 @@ mod tests {
             let refused = below(bytes, entries);
             assert!(matches!(refused, Err(ModuleFilesError::TooLarge { .. })));
         }
-        assert_eq!(placeable_size(root.path()).unwrap(), 8 + 3 * ENTRY_BYTES);
+        assert_eq!(placeable_size(root.path()).unwrap().whole, 8 + 3 * ENTRY_BYTES);
+    }
+
+    #[test]
+    fn directories_count_even_if_the_files_are_shared() {
+        let size = placeable_size(package(&["a/b/c"]).path()).unwrap();
+        assert_eq!(size.shared, 2 * ENTRY_BYTES + NAME_BYTES);
     }
 }

@@ -11,6 +11,9 @@ use std::time::{Duration, Instant};
 /// Git gets one more second for this many bytes, in addition to the fixed time for every module.
 const BYTES_PER_SECOND: u64 = 32 << 10;
 
+/// An attacker can add useless bytes to gain time.
+const MOST_FOR_SIZE: Duration = Duration::from_secs(45 * 60);
+
 /// The time that git may spend on all modules together. A thousand honest modules need an hour.
 const LONGEST: Duration = Duration::from_secs(3 * 60 * 60);
 
@@ -94,7 +97,7 @@ impl Run<'_> {
     pub(super) fn exceeded(&self, usual: Duration, bytes: u64) -> Option<Duration> {
         let done = self.effort.done();
         let for_size = done.bytes.saturating_add(bytes) / BYTES_PER_SECOND;
-        let limit = usual.saturating_add(Duration::from_secs(for_size));
+        let limit = usual.saturating_add(Duration::from_secs(for_size).min(MOST_FOR_SIZE));
         let elapsed = self.started.elapsed();
         let is_over = done.time + elapsed >= limit;
         let is_all_over = *self.total.time() + elapsed >= LONGEST;
@@ -132,5 +135,12 @@ mod tests {
         assert_eq!([first.set(5), second.set(7), first.set(3)], [5, 12, 10]);
         drop(first);
         assert_eq!(second.set(8), 8);
+    }
+
+    #[test]
+    fn useless_bytes_gain_only_limited_time() {
+        let (total, effort) = (TotalEffort::default(), Effort::default());
+        effort.done().time = MOST_FOR_SIZE;
+        assert!(effort.run(&total).exceeded(Duration::ZERO, 1 << 30).is_some());
     }
 }

@@ -69,11 +69,10 @@ pub(super) fn replace(arguments: &Arguments<'_>, text: &str, pattern: &str, new:
     let mut end = 0;
     for found in pattern.captures_iter(text) {
         let whole = found.get_match();
-        let start = replaced.len();
+        let longest = new.len() + new.matches('$').count() * whole.len();
+        arguments.budget.charge(cost_of_match(text, whole.start() - end + longest))?;
         replaced.push_str(&text[end..whole.start()]);
         found.expand(new, &mut replaced);
-        let length = replaced.len() - start;
-        arguments.budget.charge(cost_of_match(text, length))?;
         end = whole.end();
     }
     replaced.push_str(&text[end..]);
@@ -88,7 +87,8 @@ fn cost_of_match(text: &str, parts: usize) -> usize {
 /// Compiles a pattern for a search in `text`.
 fn compiled(arguments: &Arguments<'_>, pattern: &str, text: &str) -> Result<Regex, ValueProblem> {
     let repeated = if pattern.contains('{') { REPEATED } else { 1 };
-    let states = pattern.len().saturating_mul(repeated);
+    // Each state carries the positions of all groups.
+    let states = pattern.len().saturating_mul(repeated * (1 + pattern.matches('(').count() / 8));
     let steps = (states + COMPILED).saturating_mul(text.len() + REPEATED);
     arguments.budget.charge(steps)?;
     if !COMMON.is_match(pattern) {
