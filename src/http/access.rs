@@ -62,6 +62,8 @@ pub struct AccessRules {
     allowed: BTreeSet<String>,
     /// The hosts that the user has named, in the same form.
     named: Mutex<BTreeSet<String>>,
+    /// Those of them that the user has named with plain http.
+    named_without_tls: Mutex<BTreeSet<String>>,
     /// The registries that only modules of others need, in the same form.
     needed_by_others: Mutex<BTreeSet<String>>,
 }
@@ -79,6 +81,9 @@ impl AccessRules {
     /// Remembers a URL as chosen by the user.
     pub fn note_own(&self, url: &Url) {
         add(&self.named, url);
+        if url.scheme() == "http" {
+            add(&self.named_without_tls, url);
+        }
     }
 
     /// Remembers that a module of others needs the registry at `url`.
@@ -104,6 +109,12 @@ impl AccessRules {
         }
     }
 
+    /// Like [`Self::access`]. The user's cloud credentials are not for every bucket on a server that they name.
+    pub fn access_to_bucket(&self, by: SpecifiedBy, url: &Url) -> Access {
+        let is_chosen = by == SpecifiedBy::User || self.allows(url);
+        self.access(by, url).min(if is_chosen { Access::Everything } else { Access::HostLogin })
+    }
+
     /// Whether to send the registry at `url` its token.
     pub fn allows_token(&self, url: &Url) -> bool {
         self.purpose != Purpose::Mended || self.allows(url)
@@ -114,8 +125,9 @@ impl AccessRules {
         self.allowed.contains(host) || place(url).is_some_and(|it| self.allowed.contains(&it))
     }
 
+    /// Only a certificate proves that a name still leads to the server that the user meant.
     fn is_own(&self, url: &Url) -> bool {
-        has(&self.named, url)
+        has(if url.scheme() == "http" { &self.named_without_tls } else { &self.named }, url)
     }
 }
 
@@ -149,6 +161,7 @@ mod tests {
             (SpecifiedBy::Others, "https://a.corp/", HostLogin, Public),
             (SpecifiedBy::Others, "https://own.corp/", Everything, Network),
             (SpecifiedBy::Others, "https://own.corp:8443/", HostLogin, Public),
+            (SpecifiedBy::Others, "http://own.corp/", HostLogin, Public),
             (SpecifiedBy::Others, "https://sub.own.corp/", HostLogin, Public),
             (SpecifiedBy::Others, "ssh://git@git.corp:22/", Everything, Everything),
             (SpecifiedBy::Others, "https://forge.corp:8443/", Everything, Everything),
@@ -192,6 +205,18 @@ mod tests {
             assert_eq!(rules.access(SpecifiedBy::User, &url), access, "{url}");
             assert_eq!(rules.access(SpecifiedBy::Others, &url), access, "{url}");
             assert_eq!(rules.allows_token(&url), allows_token, "{url}");
+        }
+    }
+
+    #[test]
+    fn naming_a_server_does_not_allow_its_buckets() {
+        let rules = AccessRules::new(Purpose::Own, ["allowed.corp".to_owned()]);
+        for (url, access) in
+            [("https://own.corp", Access::HostLogin), ("https://allowed.corp", Access::Everything)]
+        {
+            let url = url.parse().unwrap();
+            rules.note_own(&url);
+            assert_eq!(rules.access_to_bucket(SpecifiedBy::Others, &url), access, "{url}");
         }
     }
 }

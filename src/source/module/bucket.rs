@@ -58,7 +58,7 @@ impl ModuleBucket {
         let address = ObjectAddress::parse(&source.getter(), &url)?;
         // Everybody's buckets are on the hosts of Amazon and Google, so that naming these allows nothing.
         let server = address.bucket_url();
-        let access = server.as_ref().map(|server| http.rules().access(module.by, server));
+        let access = server.as_ref().map(|server| http.rules().access_to_bucket(module.by, server));
         let access = access.unwrap_or(Access::Public);
         let login = Login::choose(&address, module.by, access, environment);
         let variables = login.variables(environment)?;
