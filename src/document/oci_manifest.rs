@@ -6,7 +6,7 @@
 //!
 //! Others may be able to write to the registry. Attacks and answers:
 //! - *Members that OpenTofu reads as others*, such as `Layers` beside `layers`: refused.
-//! - *Embedded data that is not the layer*: it counts only if it has the layer's digest.
+//! - *Embedded data that is not the layer, or URLs of other servers*, which other programs may use: refused.
 
 use std::collections::BTreeMap;
 
@@ -175,7 +175,12 @@ impl Descriptor {
         let digest = digest.strip_prefix("sha256:").and_then(|hex| hex.parse().ok());
         let digest = digest.ok_or_else(|| node.wrong("an object with a SHA-256 digest"))?;
         let size = node.single("size")?.map(|it| it.as_integer()).transpose()?.unwrap_or_default();
-        let data = text("data")?.and_then(|text| STANDARD.decode(text).ok());
+        let data = text("data")?.map(|text| STANDARD.decode(text).unwrap_or_default());
+        if data.as_ref().is_some_and(|it| Sha256Digest::of(it) != digest)
+            || node.single("urls")?.is_some()
+        {
+            return Err(node.wrong("an object that leads only to the content with its digest"));
+        }
         let mut annotations = BTreeMap::new();
         if let Some(all) = node.single("annotations")? {
             // Others could fill the memory with small ones.
@@ -191,7 +196,7 @@ impl Descriptor {
             artifact_type: text("artifactType")?,
             platform: node.single("platform")?.map(|it| platform(&it)).transpose()?.flatten(),
             annotations,
-            data: data.filter(|data| Sha256Digest::of(data) == digest),
+            data,
         })
     }
 
@@ -344,7 +349,8 @@ mod tests {
         let text = String::from_utf8(manifest().render()).unwrap();
         let forged = text.replace(&STANDARD.encode("record"), &STANDARD.encode("forged"));
         assert_ne!(text, forged);
-        let read = OciManifest::parse(forged.as_bytes()).unwrap().unwrap();
-        assert_eq!(read.content[1].data(), None);
+        assert!(OciManifest::parse(forged.as_bytes()).is_err());
+        let elsewhere = text.replace("\"size\"", "\"urls\":[],\"size\"");
+        assert!(OciManifest::parse(elsewhere.as_bytes()).is_err());
     }
 }

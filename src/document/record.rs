@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use url::Url;
 
-use super::json_weight::memory_for;
+use super::json_weight::{TooManyValues, memory_for};
 use super::{DocumentRoom, JsonDocumentError, SigningKey, Verdict};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::secret::RedactedUrl;
@@ -86,6 +86,12 @@ impl Record {
         format!("{:#}", json!(document))
     }
 
+    /// Refuses a document that needs far more memory than real ones. A run holds hundreds at once.
+    pub fn check_size(document: &[u8]) -> Result<(), JsonDocumentError> {
+        const LARGEST: usize = 1 << 20;
+        if memory_for(document) > LARGEST { Err(TooManyValues.into()) } else { Ok(()) }
+    }
+
     /// The memory that it needs besides its release, which other records may share.
     pub fn own_memory(&self) -> usize {
         memory_for(Self { release: None, ..self.clone() }.render().as_bytes())
@@ -101,7 +107,10 @@ impl Release {
     /// The memory for the parts that equal records share.
     pub fn memory(&self) -> usize {
         let keys = self.signing_keys.iter().map(|key| key.ascii_armor.len());
-        self.shasums.len() + self.signature.len() + keys.sum::<usize>()
+        let texts = self.trusted_keys.iter().chain([&self.shasums_url, &self.signature_url]);
+        self.shasums.len()
+            + self.signature.len()
+            + keys.chain(texts.map(String::len)).sum::<usize>()
     }
 }
 
@@ -115,7 +124,7 @@ pub struct RecordReader {
 
 impl RecordReader {
     pub fn read(&mut self, document: &[u8]) -> Result<Record, JsonDocumentError> {
-        self.room.take(document)?;
+        self.take_room(document)?;
         let document: Document = parse(document)?;
         check_format_version(&document.format_version)?;
         let release = document.release.map(ReleaseDocument::read).transpose()?;
@@ -155,7 +164,8 @@ impl RecordReader {
 
     /// Takes room for a document that is read in another way.
     pub fn take_room(&mut self, document: &[u8]) -> Result<(), JsonDocumentError> {
-        Ok(self.room.take(document)?)
+        self.room.take(document)?;
+        Record::check_size(document)
     }
 }
 

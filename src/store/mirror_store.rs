@@ -35,9 +35,6 @@ use crate::version::Version;
 /// Even with many platforms and keys, the documents of a mirror are much smaller.
 pub(super) const DOCUMENT_CAP: u64 = 64 << 20;
 
-/// Far less than what is read, because all records of a provider have to fit into memory.
-const LARGEST_RECORD: usize = 1 << 20;
-
 /// Serves as filesystem mirror, network mirror and registry, and keeps records.
 #[derive(Debug, Clone)]
 pub struct MirrorStore {
@@ -388,8 +385,8 @@ impl MirrorStore {
     fn rendered(&self, id: &PackageId, record: &Record) -> Result<(PathBuf, String), StoreError> {
         let path = PathBuf::from(self.layout.record(id, record.sha256));
         let document = record.render();
-        if document.len() > LARGEST_RECORD {
-            let error = format!("the record would have more than {LARGEST_RECORD} bytes");
+        if Record::check_size(document.as_bytes()).is_err() {
+            let error = "the record would be too large";
             let error = io::Error::new(io::ErrorKind::FileTooLarge, error);
             return Err(DiskError::on("write", &self.tree.place(&path))(error).into());
         }

@@ -391,7 +391,13 @@ pub fn download_answer(evidence: &ModuleEvidence) -> Option<String> {
     let is_plain = |c: char| !c.is_control() && !"`$\"\\<>?#*[".contains(c);
     let is_safe = (directory.is_empty() || directory.starts_with("//"))
         && location.len() <= LONGEST_LOCATION
-        && directory.chars().all(is_plain);
+        && directory.chars().all(is_plain)
+        && !directory
+            .to_ascii_lowercase()
+            .replace("%2e", ".")
+            .replace("%2f", "/")
+            .split('/')
+            .any(|part| part == "..");
     is_safe.then(|| serde_json::json!({ "location": location }).to_string())
 }
 

@@ -60,7 +60,10 @@ impl ModuleMirror {
 
     /// The versions that clients can get. Blocks.
     pub fn versions(&self, addr: &ModuleAddr) -> Result<BTreeSet<ModuleVersion>, StoreError> {
-        Ok(self.stored_versions(addr)?.into_iter().chain(self.listed(addr)?).collect())
+        let mut stored = self.stored_versions(addr)?;
+        // A download that failed leaves an empty directory.
+        stored.retain(|it| self.has_files_in(&self.version_dir(addr, it)));
+        Ok(stored.into_iter().chain(self.listed(addr)?).collect())
     }
 
     /// The versions with a directory of their own.

@@ -416,14 +416,14 @@ fn disk_leaves_nothing_that_cannot_be_read_again() {
     for path in scene.records("disk") {
         if path.file_name().unwrap().to_str().unwrap().starts_with("1.1.0") {
             let mut record: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
-            let keys = record["release"]["signing_keys"].as_array_mut().unwrap();
-            keys.push(serde_json::json!({ "ascii_armor": "x".repeat(8_300_000) }));
+            // It can be read, but grows when it is written with line breaks.
+            record["protocols"] = vec!["5"; 16_500].into();
             fs::write(path, record.to_string()).unwrap();
         }
     }
     let fill = || scene.run(["--offline", "mirror", "--from", "disk", "--to", "far"]);
     let outcome = fill();
-    assert!(outcome.code != 0 && outcome.stderr.contains("would have more than"), "{outcome}");
+    assert!(outcome.code != 0 && outcome.stderr.contains("would be too large"), "{outcome}");
     scene.run(["list", "--mirror", "far"]).expect_code(0);
     let index = scene.cx.read(&format!("far/{NET}/index.json"));
     assert!(index.contains("1.0.0") && !index.contains("1.1.0"), "{index}");

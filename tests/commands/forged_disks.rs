@@ -297,3 +297,45 @@ fn pipe_in_place_of_an_archive_is_refused() {
     assert_ne!(outcome.code, 0, "{outcome}");
     assert!(outcome.stderr.contains("it is a pipe or device, not a file"), "{outcome}");
 }
+
+#[test]
+fn redirection_on_a_disk_leads_to_no_new_host() {
+    let scene = mirror_modules::scene();
+    disk_with_archive(&scene);
+    bring(&scene, &[]).expect_code(0);
+    let archive = scene.registry.url("/files/mod.zip");
+    scene.registry.route("/page", Reply::status(204).header("X-Terraform-Get", &archive));
+    scene.cx.write("root/main.tf", call("m", &scene.registry.url("/page")));
+    scene.run(["mirror", "--to", "disk", "--root", "root"]).expect_code(0);
+    let name = format!("{}.bin.evidence.json", zh(b"/page").trim_start_matches("zh:"));
+    let evidence = only(&scene.cx.work().join("disk/archives"), &name);
+    let disguised = archive.replace("//", &format!("//{OTHER}$@"));
+    for (location, code) in [(format!("https://{OTHER}/x.zip"), 10), (disguised, 10), (archive, 0)]
+    {
+        change(&evidence, |it| it["location"] = location.as_str().into());
+        bring(&scene, &[]).expect_code(code);
+    }
+}
+
+#[test]
+fn version_that_is_refused_does_not_count_as_left() {
+    let scene = far_side_with_module();
+    let module = format!("modules/{}", app());
+    let dir = scene.cx.work().join("disk").join(&module);
+    fs::rename(dir.join("1.0.0"), dir.join("2.0.0")).unwrap();
+    fs::write(dir.join("2.0.0/module.zip"), zip(&[file("main.tf", "# other")])).unwrap();
+    deny(&scene, &format!("disk/{module}"), &["1.0.0"]);
+    assert_ne!(bring(&scene, &[]).code, 0);
+    assert!(scene.cx.read(&format!("far/{module}/versions")).contains("1.0.0"));
+}
+
+#[test]
+fn location_does_not_lead_to_another_archive() {
+    let scene = far_side_with_module();
+    fs::remove_dir_all(scene.cx.work().join("far")).unwrap();
+    let evidence = only(&scene.cx.work().join("disk/modules"), "evidence.json");
+    for up in ["..", "%2E%2e"] {
+        change(&evidence, |it| it["location"] = format!("./module.zip//{up}/x.zip").into());
+        assert_ne!(bring(&scene, &[]).code, 0, "{up}");
+    }
+}

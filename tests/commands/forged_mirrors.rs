@@ -528,3 +528,48 @@ fn check_replaces_links_to_programs_beside_an_archive() {
         let _ = fs::remove_dir_all(&unpacked);
     }
 }
+
+#[test]
+fn archive_without_a_record_does_not_keep_a_forged_index_in_place() {
+    let scene = mirrored();
+    let (archive, dir) = (format!("{LINUX}.zip"), scene.mirrored("net"));
+    fs::copy(file(&scene, "1.0.0", &archive), file(&scene, "0.0.1", &archive)).unwrap();
+    fs::copy(dir.join("1.0.0.json"), dir.join("0.0.1.json")).unwrap();
+    edit_json(&dir.join("1.1.0.json"), |it| it["archives"][LINUX]["url"] = "/evil.zip".into());
+    scene.mirror([NET]).expect_code(10);
+    scene.mirror(["--check", NET]).expect_code(0);
+    assert!(!fs::read_to_string(dir.join("1.1.0.json")).unwrap().contains("evil"));
+}
+
+#[test]
+fn new_machine_lists_nothing_if_mirror_and_registry_name_different_keys() {
+    let mut scene = mirrored();
+    sign_anew(&scene);
+    let dir = scene.mirrored("net");
+    fs::remove_dir_all(dir.join("records/1.0.0")).unwrap();
+    fs::remove_file(file(&scene, "1.0.0", &format!("{LINUX}.zip"))).unwrap();
+    fs::remove_file(dir.join("index.json")).unwrap();
+    carry_away(&mut scene);
+    scene.mirror([OLD]).expect_code(10);
+    assert!(!dir.join("index.json").exists());
+}
+
+#[test]
+fn new_machine_does_not_bring_back_what_a_stranger_has_signed() {
+    let mut scene = mirrored();
+    sign_anew(&scene);
+    scene.cx.write("provender.hcl", format!("deny \"{NET}@1.1.0\" {{}}\n"));
+    scene.mirror([OLD]).expect_code(0);
+    carry_away(&mut scene);
+    scene.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
+    scene.mirror([OLD]).expect_code(0);
+    assert!(!file(&scene, "1.1.0", &format!("{LINUX}.zip")).exists());
+}
+
+#[test]
+fn record_with_a_flood_of_values_is_refused() {
+    let scene = mirrored();
+    scene.edit_record("1.1.0", LINUX, |record| record["protocols"] = vec!["5"; 20_000].into());
+    let outcome = verify(&scene, &[]);
+    assert!(outcome.to_string().contains("too many values"), "{outcome}");
+}

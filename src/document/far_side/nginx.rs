@@ -161,10 +161,9 @@ fn server_name(host: &str) -> String {
     if host.len() <= LONGEST_NAME { quoted(host) } else { format!("\"~^{}$\"", regex(host)) }
 }
 
-/// A string in nginx, where `$` begins a variable and cannot be escaped. Strings that contain it do
-/// not work, but are harmless.
+/// A string in nginx, where `$` begins a variable and cannot be escaped. In a URL, `%24` means the same.
 fn quoted(text: &str) -> String {
-    quoted_with(text, "?")
+    quoted_with(text, "%24")
 }
 
 fn comment(text: &str) -> String {

@@ -74,7 +74,7 @@ mod tests {
         let expected = "\tinsteadOf = \"x\\\"}$evil \\\\\"";
         assert!(git.lines().any(|line| line == expected), "{git}");
         let nginx = far.nginx();
-        let expected = "    server_name \"x\\\"}?evil \\\\\";";
+        let expected = "    server_name \"x\\\"}%24evil \\\\\";";
         assert!(nginx.lines().any(|line| line == expected), "{nginx}");
         let (cli, registries) = (far.cli_config(), far.registry_config().unwrap());
         let expected = "host \"x\\\"}\\u0024evil \\\\\" {";

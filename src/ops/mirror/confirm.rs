@@ -65,7 +65,7 @@ impl Run<'_> {
 
     /// Learns who signs a provider that is new to this machine, if the run has not fetched any package of
     /// it. Otherwise, the records in the mirror would only confirm each other.
-    async fn ask_for_signer(&self, addr: &ProviderAddr, kept: &BTreeSet<PackageId>) {
+    pub(super) async fn ask_for_signer(&self, addr: &ProviderAddr, kept: &BTreeSet<PackageId>) {
         let is_known = !self.store.rules().signers_of(addr).is_empty()
             || !self.key_trust.learnt_of(addr).is_empty();
         let Some(id) = kept.iter().rfind(|id| id.addr == *addr && !is_known) else { return };

@@ -68,12 +68,14 @@ pub(in crate::ops) struct KeyTrust {
     learnt: Mutex<KnownSigners>,
     /// The providers of which this run has stored packages, with the key that signed them, if any.
     stored: Mutex<BTreeSet<(ProviderAddr, Option<String>)>>,
+    /// The providers of which a package was refused because of its key.
+    refused: Mutex<BTreeSet<ProviderAddr>>,
 }
 
 impl Default for KeyTrust {
     fn default() -> Self {
-        let (learnt, stored) = Default::default();
-        Self { proofs: ProviderProofs::memo(), learnt, stored }
+        let (learnt, stored, refused) = Default::default();
+        Self { proofs: ProviderProofs::memo(), learnt, stored, refused }
     }
 }
 
@@ -112,7 +114,11 @@ impl KeyTrust {
         let addr = &id.addr;
         let proofs = self.proofs(store, addr).await?;
         let known = proofs.signers();
-        judge(&proofs, &known, id, signer_of(sums), new_keys).await?;
+        let judged = judge(&proofs, &known, id, signer_of(sums), new_keys).await;
+        if let Err(PackageFailure::ChangedKey { .. }) = judged {
+            self.refused.lock().unwrap_or_else(PoisonError::into_inner).insert(addr.clone());
+        }
+        judged?;
         let Some(sums) = sums.filter(|_| !known.is_empty()) else {
             return Ok(());
         };
@@ -203,6 +209,14 @@ impl KeyTrust {
         }
         let proofs = self.proofs(store, addr).await?;
         Ok(!on_blocking_pool(move || proofs.signers()).await.is_subset(&learnt))
+    }
+
+    /// Whether only the mirror itself vouches for the keys in its records, and the source uses another one.
+    /// Either can be forged, so the run lists neither.
+    pub(in crate::ops) fn is_disputed(&self, store: &MirrorStore, addr: &ProviderAddr) -> bool {
+        self.refused.lock().unwrap_or_else(PoisonError::into_inner).contains(addr)
+            && self.rules(store, addr).signers_of(addr).is_empty()
+            && !self.stored().iter().any(|(stored, _)| stored == addr)
     }
 
     /// Saves what the run has learned. Further keys of a provider that a list already has are added

@@ -158,9 +158,14 @@ impl Run<'_> {
             self.warn(addr, decision, &BTreeSet::new());
             return Ok(refused);
         }
+        if !self.decide(addr, wanted).await?.release.is_empty() {
+            let kept =
+                wanted.packages.iter().filter(|id| id.addr == *addr && self.store.has_archive(id));
+            self.ask_for_signer(addr, &kept.cloned().collect()).await;
+        }
         let (_turn, lock) = self.lock().await?;
         let mut decision = self.decide(addr, wanted).await?;
-        let (store, changed) = (self.store.clone(), addr.clone());
+        let (store, changed) = (self.judged_store(addr), addr.clone());
         let (withhold, release) = (decision.withhold.clone(), decision.release.clone());
         let (lock, unproved) = on_blocking_pool(move || {
             let mut notes = withhold.iter();

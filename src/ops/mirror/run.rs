@@ -337,7 +337,7 @@ impl Run<'_> {
         }
     }
 
-    fn is_checked(&self) -> bool {
+    pub(super) fn is_checked(&self) -> bool {
         self.request.present == PresentCheck::Bytes
     }
 
@@ -458,7 +458,7 @@ impl Run<'_> {
         self.unproved.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn disproved(&self) -> std::sync::MutexGuard<'_, BTreeSet<PackageId>> {
+    pub(super) fn disproved(&self) -> std::sync::MutexGuard<'_, BTreeSet<PackageId>> {
         self.disproved.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -595,17 +595,11 @@ impl Run<'_> {
             }
         }
         self.key_trust.forget_proofs();
-        let complete = async |addr| (self.complete_views_of(&addr).await, addr);
+        let complete = async |addr| self.complete_views_of(&addr).await;
         let mut completed =
             stream::iter(outdated).map(complete).buffered(self.store.tree().writers());
-        while let Some((result, addr)) = completed.next().await {
-            match result {
-                Ok(()) => {}
-                Err(error @ StoreError::Undecided { .. }) if !new.contains(&addr) => {
-                    self.fetcher.reporter.warning(&error.to_string());
-                }
-                Err(error) => summary.failures.push(OpError::Store(error)),
-            }
+        while let Some(result) = completed.next().await {
+            summary.failures.extend(result.err().map(OpError::Store));
         }
     }
 
@@ -630,7 +624,7 @@ impl Run<'_> {
     }
 
     /// The mirror, judged by what was known of a provider before and by what this run has learned.
-    fn judged_store(&self, addr: &ProviderAddr) -> MirrorStore {
+    pub(super) fn judged_store(&self, addr: &ProviderAddr) -> MirrorStore {
         let rules = self.key_trust.rules(self.store, addr);
         self.store.clone().judged_by(Arc::new(rules))
     }
@@ -640,6 +634,9 @@ impl Run<'_> {
         lock: MirrorLock,
         addr: &ProviderAddr,
     ) -> Result<usize, StoreError> {
+        if self.key_trust.is_disputed(self.store, addr) {
+            return Ok(0);
+        }
         let store = self.judged_store(addr);
         let (addr, disproved) = (addr.clone(), self.disproved().clone());
         on_blocking_pool(move || {

@@ -107,6 +107,9 @@ impl Run<'_> {
                     let reason = with_causes(&failure);
                     self.fetcher.reporter.warning(&format!("nothing proves {id}: {reason}"));
                 }
+                if self.is_checked() {
+                    self.disproved().insert(id);
+                }
                 Prepared::Done(None)
             }
         }

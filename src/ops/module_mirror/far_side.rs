@@ -322,18 +322,21 @@ fn leaving(
     Ok(leaving)
 }
 
+/// Where a redirection sends clients; `None` if they could also ask another server than its URL seems to name.
+pub(super) fn target_of(location: &str) -> Option<(RemoteModule, Url)> {
+    let target = RemoteModule::parse_full(&without_secrets(location), Tool::Terraform).ok()?;
+    let url = Url::parse(target.url()).ok()?;
+    let query = query_pairs(url.query().unwrap_or_default())?;
+    // Clients would ask for the file with the checksum first.
+    let has_file = query.iter().any(|(key, value)| key == "checksum" && value.starts_with("file"));
+    let has_login = url.scheme().starts_with("http") && url.authority().contains('@');
+    (!has_file && !has_login && !location.contains('\\')).then_some((target, url))
+}
+
 fn has_target(far: &FarSide, location: &str) -> bool {
-    let Ok(target) = RemoteModule::parse_full(location, Tool::Terraform) else {
+    let Some((target, url)) = target_of(location) else {
         return false;
     };
-    let Ok(url) = Url::parse(target.url()) else {
-        return false;
-    };
-    let query = query_pairs(url.query().unwrap_or_default()).unwrap_or_default();
-    if query.iter().any(|(key, value)| key == "checksum" && value.starts_with("file")) {
-        // Clients would ask for the file with the checksum first.
-        return false;
-    }
     if target.getter() == "git" {
         // Git compares the text of addresses.
         let address = target.url().split('?').next().unwrap_or_default();

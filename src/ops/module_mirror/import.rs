@@ -290,6 +290,7 @@ impl Import<'_> {
             return Ok(Action::Kept);
         }
         self.hosts.expect_archives(place)?;
+        evidence.location.iter().try_for_each(|it| self.hosts.expect_target(it))?;
         if self.packages.effect == Effect::Preview {
             return Ok(Action::WouldFetch);
         }
@@ -320,7 +321,7 @@ impl Import<'_> {
         evidence: &ModuleEvidence,
     ) -> Result<TempFile, ModuleMirrorError> {
         let from = TreeFile::new(Arc::clone(self.from.tree()), from);
-        let to = self.packages.store.tree().staging(to);
+        let (place, to) = (from.place(), self.packages.store.tree().staging(to));
         let (scratch, limits) = (self.packages.fresh_dir().await?, self.packages.limits());
         let (file, got) = on_blocking_pool(move || {
             let file = TempFile::create_beside(&to)?;
@@ -331,7 +332,7 @@ impl Import<'_> {
             Ok::<_, ModuleMirrorError>((file, KeptFile { sha256, size }))
         })
         .await?;
-        expect_same(evidence, got, file.path())?;
+        expect_same(evidence, got, &place)?;
         if evidence.file.is_some_and(|file| file.size != got.size) {
             return Err(ModuleMirrorError::Impossible { problem: "has another size" });
         }

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::ModuleMirrorError;
-use super::far_side::note_registry;
+use super::far_side::{note_registry, target_of};
 use crate::address::{ModuleAddr, PackagePlace};
 use crate::disk::RootedPath;
 use crate::document::ServicePath;
@@ -75,6 +75,17 @@ impl MirrorHosts {
 
     pub(super) fn expect_archives(&self, place: &PackagePlace) -> Result<(), ModuleMirrorError> {
         self.expect(ServerKind::Archives, host_of(place))
+    }
+
+    /// Checks the server to which a redirection sends clients.
+    pub(super) fn expect_target(&self, location: &str) -> Result<(), ModuleMirrorError> {
+        let unclear = ModuleMirrorError::Impossible { problem: "redirects to an unclear address" };
+        let (target, _) = target_of(location).ok_or(unclear)?;
+        if target.getter() == "git" {
+            self.expect_repositories(&PackagePlace::of_repository(target.url())?)
+        } else {
+            self.expect_archives(&PackagePlace::of_archive(target.url())?)
+        }
     }
 
     fn expect(&self, kind: ServerKind, host: &str) -> Result<(), ModuleMirrorError> {
