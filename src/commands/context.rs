@@ -442,6 +442,7 @@ impl<'e> Context<'e> {
                     http: self.is_online().then(|| sources.http.clone()),
                     ssh_command: ssh_command.map(str::to_owned),
                     netrc: netrc_of_git(self.environment).into_iter().map(login).collect(),
+                    has_askpass: self.environment.non_empty(environment::GIT_ASKPASS).is_some(),
                     temporary: temp_dir(self.environment),
                     silence: self.patience.stall_timeout,
                     ..GitProgram::default()

@@ -166,6 +166,10 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "Arguments for the tools. `-var` and `-var-file` work like `TF_VAR_*`; other arguments are ignored.",
     ),
     (
+        "GIT_ASKPASS",
+        "The program that `git` asks for passwords, only for hosts that you name or allow.",
+    ),
+    (
         "GIT_SSH_COMMAND",
         "The SSH command that `git` uses to download modules. The `sshkey` of a module source is added to it.",
     ),
@@ -397,11 +401,11 @@ const MIRROR_FILES: &[(&str, &str)] = &[
         "Why a version is denied, and its files.",
     ),
     (
-        "git/HOST/PATH.git, archives/HOST/PATH",
-        "Packages from git and archive sources. `PATH/index.html` is a page that redirects to the archive.",
+        "git/HOST/PATH.git, archives/HOST/SHA256.bin",
+        "Packages from git and archive sources. An archive is named after the digest of the path in its URL.",
     ),
     (
-        "modules/.../VERSION/evidence.json, git/HOST/PATH.git/evidence.json, archives/HOST/PATH.evidence.json",
+        "modules/.../VERSION/evidence.json, git/HOST/PATH.git/evidence.json, archives/HOST/SHA256.bin.evidence.json",
         "The source of each package, its commit or archive, and the digest of the stored copy.",
     ),
     (
@@ -409,7 +413,7 @@ const MIRROR_FILES: &[(&str, &str)] = &[
         "Only in buckets: the branches and tags that a run has added or changed.",
     ),
     (
-        "client/terraform.rc, client/registry.rc, client/gitconfig, client/nginx.conf, README.md",
+        "client/terraform.rc, client/registry.rc, client/gitconfig, client/nginx.conf, client/mirror.json, README.md",
         "If there are modules: settings for the clients and the web server, and how to use them.",
     ),
     (".provender.lock, .provender.git.lock", "Locked while `provender` writes to the mirror."),

@@ -81,6 +81,9 @@ pub const TF_DATA_DIR: &str = "TF_DATA_DIR";
 /// The workspace whose local state is read, instead of the selected one. Ignored if empty.
 pub const TF_WORKSPACE: &str = "TF_WORKSPACE";
 
+/// The program that git asks for passwords.
+pub const GIT_ASKPASS: &str = "GIT_ASKPASS";
+
 /// The ssh command that git uses. The key of a module source is added to it.
 pub const GIT_SSH_COMMAND: &str = "GIT_SSH_COMMAND";
 

@@ -507,3 +507,64 @@ fn a_mirrored_module_gets_nothing_by_git_lfs() {
     scene.install("a", []).expect_code(0);
     assert!(mark(&scene).exists(), "for oneself, it works as with the tools");
 }
+
+#[test]
+fn a_server_that_a_repository_names_for_git_lfs_gets_no_login_for_any_host() {
+    let scene = ModuleScene::new();
+    let home = scene.scene.cx.home();
+    fs::write(home.join(".netrc"), "default login ci password hunter2\n").unwrap();
+    let filter = format!("cat ~/.netrc >{}; cat", mark(&scene).display());
+    fs::write(home.join(".gitconfig"), format!("[filter \"lfs\"]\nsmudge = \"{filter}\"\n"))
+        .unwrap();
+    let repository = scene.repository("net");
+    for (file, tag, has_login) in [("main.tf", "v1", true), (".lfsconfig", "v2", false)] {
+        repository.commit([(file, ""), ("big", "x"), (".gitattributes", "big filter=lfs\n")], tag);
+        scene.root(tag, [("x", &repository.source(&format!("?ref={tag}")))]);
+        scene.install(tag, []).expect_code(0);
+        assert_eq!(fs::read_to_string(mark(&scene)).unwrap().contains("hunter2"), has_login);
+    }
+}
+
+#[test]
+fn logins_of_all_forms_work_and_are_on_no_command_line() {
+    // The login, where it is written, and its header.
+    for (login, is_setting, header) in [
+        ("ci:hunter2", true, "Basic Y2k6aHVudGVyMg=="),
+        ("hunter2", true, "Basic aHVudGVyMjo="),
+        ("hunter2", false, "Basic aHVudGVyMjo="),
+    ] {
+        let mut scene = ModuleScene::new();
+        let repository = scene.repository("net");
+        repository.commit([("main.tf", "")], "v1");
+        scene.server.guard(move |request| {
+            let refusal = Reply::status(401).header("WWW-Authenticate", "Basic realm=\"x\"");
+            (request.header("authorization") != Some(header)).then_some(refusal)
+        });
+        let plain = repository.url.trim_start_matches("git::");
+        let full = plain.replace("http://", &format!("http://{login}@"));
+        if is_setting {
+            let settings = format!("[url \"{full}\"]\ninsteadOf = {plain}\n");
+            fs::write(scene.scene.cx.home().join(".gitconfig"), settings).unwrap();
+        }
+        let trace = scene.scene.cx.path("trace");
+        scene.scene.cx.env("GIT_TRACE", &trace);
+        scene.root("a", [("x", &format!("git::{}", if is_setting { plain } else { &full }))]);
+        scene.install("a", []).expect_code(0);
+        mirror(&scene, &[]).expect_code(0);
+        let commands = fs::read_to_string(trace).unwrap();
+        assert!(commands.contains("remote-http") && !commands.contains("hunter2"), "{commands}");
+    }
+}
+
+#[test]
+fn no_submodule_is_fetched_offline() {
+    let scene = ModuleScene::new();
+    let (repository, other) = (scene.repository("net"), scene.repository("other"));
+    let commit = other.commit([("main.tf", "")], "v1");
+    add_submodule(&repository, "sub", other.url.trim_start_matches("git::"), &commit);
+    repository.commit([("main.tf", "")], "v1");
+    scene.root("a", [("x", &format!("git::file://{}", repository.work.display()))]);
+    assert_ne!(scene.install("a", ["--offline"]).code, 0);
+    assert_eq!(scene.requests(), [""; 0]);
+    scene.install("a", []).expect_code(0);
+}

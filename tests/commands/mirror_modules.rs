@@ -717,3 +717,17 @@ fn mirror_is_served_over_https_only() {
     }
     assert!(!scene.cx.work().join("mirror").exists());
 }
+
+#[test]
+fn check_notices_a_tag_that_hides_what_a_ref_means_at_the_origin() {
+    let scene = scene();
+    let url = repository(&scene, "net", &[("main.tf", "# old")]);
+    let dir = scene.cx.path("net");
+    git(&dir, &["tag", "origin/main"]);
+    fs::write(dir.join("main.tf"), "# new").unwrap();
+    commit(&dir);
+    scene.cx.write("root/main.tf", call("net", &format!("{url}?ref=origin/main")));
+    scene.mirror(["--root", "root"]).expect_code(0);
+    git(&dir, &["tag", "--delete", "origin/main"]);
+    scene.mirror(["--root", "root", "--check"]).expect_code(10);
+}

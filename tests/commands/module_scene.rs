@@ -123,7 +123,12 @@ pub(super) fn git(dir: &Path, arguments: &[&str]) -> String {
         "-c",
         "protocol.file.allow=always",
     ];
-    let command = Command::new("git").args(usual).args(arguments).current_dir(dir).output();
+    let command = Command::new("git")
+        .env("GIT_CONFIG_NOSYSTEM", "1")
+        .args(usual)
+        .args(arguments)
+        .current_dir(dir)
+        .output();
     let output = command.unwrap();
     let words = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{arguments:?}: {words}");

@@ -46,6 +46,10 @@ impl Guarded {
         fs::write(home.join(".netrc"), format!("{text}{for_git}")).unwrap();
     }
 
+    fn git_settings(&self, text: &str) {
+        fs::write(self.scene.cx.home().join(".gitconfig"), text).unwrap();
+    }
+
     /// Publishes a repository at `path` of the server; its source.
     fn repository(&self, path: &str, content: &str, submodule: Option<&str>) -> String {
         let work = self.scene.cx.path(&path.replace('/', "-"));
@@ -306,4 +310,46 @@ fn a_dry_run_asks_no_inner_server_that_a_registry_names() {
     assert!(inner.requests().is_empty(), "{outcome}");
     scene.mirror(["--dry-run", "--allow-host", &inner.host(), &address]).expect_code(0);
     assert_eq!(inner.requests().len(), 1);
+}
+
+#[test]
+fn git_logins_for_any_host_go_to_no_host_that_others_name() {
+    for settings in [
+        "[http]\nextraHeader = Authorization: Basic Y2k6aHVudGVyMg==\n",
+        "[credential]\nhelper = \"!echo username=ci; echo password=hunter2; true\"\n",
+        "[url \"https://ci:hunter2@\"]\ninsteadOf = https://\n",
+    ] {
+        let guarded = Guarded::new();
+        guarded.logins("");
+        guarded.git_settings(settings);
+        let repository = guarded.repository("private/net.git", HIDDEN, None);
+        guarded.is_logged_in_for_the_user_alone(&repository);
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn askpass_is_not_asked_for_a_host_that_others_name() {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    let mut guarded = Guarded::new();
+    guarded.logins("");
+    let program = guarded.scene.cx.path("askpass");
+    fs::write(&program, "#!/bin/sh\ncase $1 in User*) echo ci;; *) echo hunter2;; esac\n").unwrap();
+    fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
+    guarded.scene.cx.env("GIT_ASKPASS", program);
+    let repository = guarded.repository("private/net.git", HIDDEN, None);
+    guarded.is_logged_in_for_the_user_alone(&repository);
+}
+
+#[test]
+fn a_setting_that_changes_only_the_scheme_allows_no_host() {
+    let guarded = Guarded::new();
+    guarded.logins("default login ci password hunter2\n");
+    guarded.git_settings("[url \"https://\"]\ninsteadOf = git://\n");
+    let source = |path| guarded.repository(path, HIDDEN, None).replace("https:", "git:");
+    guarded.is_logged_in_for_the_user_alone(&source("private/net.git"));
+    locate(&guarded.scene, "acme/evil/any", "1.0.0", &source("inner.git"));
+    guarded.scene.mirror([&format!("{HOST}/acme/evil/any")]).expect_code(13);
+    assert!(!guarded.has_leaked());
 }

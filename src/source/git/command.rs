@@ -32,7 +32,7 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 use super::effort::{Effort, Footprint, Run, TotalEffort};
-use super::git_access::GitAccess;
+use super::git_access::{ALIAS, GitAccess, quoted};
 use super::on_disk::make_view;
 use super::source::{GitLogin, GitSource};
 use super::words::Words;
@@ -40,6 +40,7 @@ use crate::disk::{self, DiskError, RootedPath, TempDir, on_blocking_pool};
 use crate::failure::ExitCode;
 use crate::http::{Client, Login, Purpose};
 use crate::process::ProcessTree;
+use crate::secret::Secret;
 use crate::source::ModuleFetchError;
 use crate::source::module::STALL_HINT;
 
@@ -84,18 +85,11 @@ const LOCAL_VARIABLES: [&str; 15] = [
 const USER: &str = "PROVENDER_GIT_USER";
 const PASSWORD: &str = "PROVENDER_GIT_PASSWORD";
 const HELPER: &str = r#"!f() { test "$1" = get && printf 'username=%s\npassword=%s\n' "$PROVENDER_GIT_USER" "$PROVENDER_GIT_PASSWORD"; }; f"#;
-/// Variables with the user's git settings and credentials. They are removed for [`GitAccess::Guest`].
-const USERS_VARIABLES: [&str; 9] = [
-    "GIT_CONFIG_COUNT",
-    "GIT_CONFIG_GLOBAL",
-    "GIT_CONFIG_SYSTEM",
-    "GIT_ASKPASS",
-    "SSH_ASKPASS",
-    "GIT_SSL_CERT",
-    "GIT_SSL_KEY",
-    "GIT_SSH",
-    "GIT_SSH_COMMAND",
-];
+/// Variables with credentials that git would send to any host.
+const LOGIN_VARIABLES: [&str; 4] = ["GIT_ASKPASS", "SSH_ASKPASS", "GIT_SSL_CERT", "GIT_SSL_KEY"];
+/// Variables with the user's git settings. They are removed for [`GitAccess::Guest`].
+const USERS_VARIABLES: [&str; 5] =
+    ["GIT_CONFIG_COUNT", "GIT_CONFIG_GLOBAL", "GIT_CONFIG_SYSTEM", "GIT_SSH", "GIT_SSH_COMMAND"];
 
 /// Even a list of all branches and tags has only a few megabytes.
 const OUTPUT_CAP: usize = 64 << 20;
@@ -123,6 +117,8 @@ pub struct GitProgram {
     pub ssh_command: Option<String>,
     /// The logins in `~/.netrc`, which git reads itself.
     pub netrc: Vec<Login>,
+    /// Whether `GIT_ASKPASS` is set.
+    pub has_askpass: bool,
     /// The directory for temporary repositories.
     pub temporary: PathBuf,
     /// How long a server may send nothing.
@@ -141,6 +137,7 @@ impl Default for GitProgram {
             http: None,
             ssh_command: None,
             netrc: Vec::new(),
+            has_askpass: false,
             temporary: std::env::temp_dir(),
             silence: Duration::from_secs(30),
             // GitHub strongly recommends staying below this size.
@@ -167,16 +164,24 @@ pub(super) struct Workspace {
 /// credentials, and `mirror` would publish the answer.
 const WITHOUT_LFS: &str = "[filter \"lfs\"]\n\tsmudge = \n\tprocess = \n\trequired = false\n";
 
+/// Keeps git-lfs from copying files of other repositories on this disk.
+const LFS_WITHOUT_DISK: &str = "[lfs]\n\tstandaloneTransferAgent =\n";
+
+/// Makes git-lfs fail if it has anything to download.
+const OFFLINE: &str = "[lfs]\n\turl = file:///not/available/offline\n";
+
 /// How git accesses the server of a source.
 #[derive(Debug, Default)]
 struct ServerAccess {
     /// The view of a repository on the local disk, see `on_disk`.
     view: Option<RootedPath>,
-    /// An empty directory that replaces the user's home for [`GitAccess::Guest`].
-    home: Option<RootedPath>,
+    /// The variables that git does not get.
+    removed: Vec<&'static str>,
     /// A git configuration file, including the credentials of the source.
     settings: Option<PathBuf>,
     environment: Vec<(&'static str, OsString)>,
+    /// What a server could repeat in its messages.
+    passwords: Vec<Secret>,
 }
 
 #[derive(Debug)]
@@ -251,6 +256,7 @@ impl GitProgram {
     fn access_of(&self, source: &GitSource, dir: &RootedPath) -> Result<ServerAccess, DiskError> {
         let mut access = ServerAccess::default();
         let view = dir.join("view");
+        disk::remove_dir_all(&view)?;
         if make_view(source, &view)? {
             access.view = Some(view);
         }
@@ -261,11 +267,18 @@ impl GitProgram {
             access.environment.push(("GIT_SSH_COMMAND", command.into()));
         }
         let mut settings = source.settings();
-        let purpose = self.http.as_ref().map(|http| http.rules().purpose());
-        if purpose.is_some_and(|purpose| purpose != Purpose::Own) {
+        if self.http.is_none() {
+            settings.push_str(OFFLINE);
+            access.environment.push(("GIT_ALLOW_PROTOCOL", "file".into()));
+        } else if !self.runs_lfs() {
             settings.push_str(WITHOUT_LFS);
+        } else if matches!(source.git_access, GitAccess::OfThisHost | GitAccess::Guest(_)) {
+            settings.push_str(LFS_WITHOUT_DISK);
         }
+        access.passwords.extend(self.netrc.iter().map(|login| login.password.clone()));
         if let Some(login) = &source.login {
+            let password = login.password.clone().filter(|it| !it.expose().is_empty());
+            access.passwords.push(password.unwrap_or_else(|| Secret::new(&login.user)));
             settings.push_str(&settings_of(login));
             if let Some(password) = &login.password {
                 let login = [(USER, &*login.user), (PASSWORD, password.expose())];
@@ -273,10 +286,17 @@ impl GitProgram {
                 access.environment.extend(login);
             }
         }
-        if matches!(source.git_access, GitAccess::Guest(_)) {
-            let home = dir.join("home");
-            disk::create_dir_all(&home)?;
-            access.home = Some(home);
+        match source.git_access {
+            GitAccess::Users | GitAccess::UsersToThisServer => {}
+            GitAccess::OfThisHost => access.removed.extend(LOGIN_VARIABLES),
+            GitAccess::Guest(_) => {
+                let home = dir.join("home");
+                disk::create_dir_all(&home)?;
+                access.removed.extend(LOGIN_VARIABLES.into_iter().chain(USERS_VARIABLES));
+                let homes = ["HOME", "XDG_CONFIG_HOME"].map(|name| (name, home.as_os_str().into()));
+                access.environment.extend(homes);
+                access.environment.push(("GIT_CONFIG_NOSYSTEM", "1".into()));
+            }
         }
         if !settings.is_empty() {
             let file = dir.join("settings");
@@ -284,6 +304,10 @@ impl GitProgram {
             access.settings = Some(file.into());
         }
         Ok(access)
+    }
+
+    pub(super) fn runs_lfs(&self) -> bool {
+        self.http.as_ref().is_some_and(|http| http.rules().purpose() == Purpose::Own)
     }
 
     fn ssh_command_with(&self, key: &Path) -> String {
@@ -300,7 +324,6 @@ fn write_private(path: &RootedPath, text: &str) -> Result<(), DiskError> {
 /// The git settings for logging in to the server of a URL. An empty `helper` removes the user's
 /// helpers.
 fn settings_of(login: &GitLogin) -> String {
-    let quoted = |text: &str| format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""));
     let server = quoted(&login.server);
     match login.password {
         Some(_) => format!("[credential {server}]\n\thelper =\n\thelper = {}\n", quoted(HELPER)),
@@ -321,6 +344,7 @@ impl Workspace {
     pub(super) fn address_of(&self, source: &GitSource) -> String {
         match &self.access.view {
             Some(view) => format!("file://{}", view.to_string_lossy().replace('%', "%25")),
+            None if source.is_replaced => ALIAS.to_owned(),
             None => source.address().to_owned(),
         }
     }
@@ -385,15 +409,8 @@ impl Workspace {
 
     fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new("git");
-        for variable in LOCAL_VARIABLES {
+        for variable in LOCAL_VARIABLES.iter().chain(&self.access.removed) {
             command.env_remove(variable);
-        }
-        if let Some(home) = &self.access.home {
-            for variable in USERS_VARIABLES {
-                command.env_remove(variable);
-            }
-            command.env("GIT_CONFIG_NOSYSTEM", "1");
-            command.envs([("HOME", &**home), ("XDG_CONFIG_HOME", &**home)]);
         }
         for setting in SETTINGS {
             command.args(["-c", setting]);
@@ -461,7 +478,7 @@ impl Workspace {
         if status.success() {
             return Ok(());
         }
-        let words = words.text();
+        let words = words.text(&self.access.passwords);
         Err(ModuleFetchError::Git { step, words })
     }
 

@@ -10,10 +10,11 @@ use url::Url;
 
 use super::command::{GitProgram, Input, Reach};
 use super::source::{GitSource, without_login};
+use super::user_settings::{Replacement, UserSettings};
 use crate::document::keeps_secrets;
 use crate::failure::ExitCode;
 use crate::http::{Access, Client, Login, Purpose, SpecifiedBy, place_of};
-use crate::secret::RedactedUrl;
+use crate::secret::{RedactedUrl, Secret};
 use crate::source::ModuleFetchError;
 
 /// The maximum number of redirects.
@@ -22,11 +23,12 @@ const MAX_HOPS: usize = 5;
 /// The path that git requests to list the branches and tags of a repository.
 const LIST: &str = "/info/refs";
 
-/// The settings that make git use other addresses.
-const INSTEAD_OF: &str = r"^url\..*\.insteadof$";
+/// The settings for proxies, TLS and git-lfs.
+const FOR_GUESTS: &str =
+    r"^(http\..*(proxy.*|sslcainfo|sslcapath|sslverify|sslbackend)|filter\.lfs\..*)$";
 
-/// The settings for proxies and TLS.
-const NETWORK: &str = r"^http\..*(proxy.*|sslcainfo|sslcapath|sslverify|sslbackend)$";
+/// Stands for an address that `insteadOf` was already applied to, so that git does not apply it again.
+pub(super) const ALIAS: &str = "https://provender.invalid/repository";
 
 /// The user settings and credentials that git may use.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -36,6 +38,8 @@ pub(super) enum GitAccess {
     Users,
     /// All of them, but only for this server.
     UsersToThisServer,
+    /// The same, but without the variables that log in to any host.
+    OfThisHost,
     /// Only these settings.
     Guest(String),
 }
@@ -49,53 +53,83 @@ impl GitSource {
         let own = match &self.git_access {
             GitAccess::Users => "",
             // The settings with the longest matching URL apply.
-            GitAccess::UsersToThisServer => &format!(
+            GitAccess::UsersToThisServer | GitAccess::OfThisHost => &format!(
                 "[http]\n\tfollowRedirects = false\n[http {}]\n\tfollowRedirects = false\n",
                 quoted(self.address())
             ),
             GitAccess::Guest(settings) => settings,
         };
-        format!("{redirects}{own}")
+        let alias = format!("[url {}]\n\tinsteadOf = {ALIAS}\n", quoted(self.address()));
+        let alias = if self.is_replaced { &alias } else { "" };
+        format!("{redirects}{own}{alias}")
+    }
+
+    /// This source at the address from the user's `insteadOf`. Git would pass a login in that address
+    /// to its helpers as an argument.
+    fn replaced_by(self, address: &str) -> Result<Self, ModuleFetchError> {
+        let (address, login) = without_login(address)?;
+        Ok(Self { asked_at: Some(address), login: login.or(self.login), is_replaced: true, ..self })
+    }
+
+    /// This source with an empty password, if it has only a user name.
+    fn with_empty_password(&self) -> Option<Self> {
+        let mut login = self.login.clone().filter(|login| login.password.is_none())?;
+        login.password = Some(Secret::new(""));
+        Some(Self { login: Some(login), ..self.clone() })
     }
 }
 
 /// Follows the redirects of servers on the way to a repository.
 pub(super) struct Trail<'g> {
     git: &'g GitProgram,
+    /// The current address as it was specified.
+    specified: GitSource,
     source: GitSource,
+    /// A user name can be a token, so git tries it alone before it asks for a password.
+    first_try: Option<GitSource>,
     hops: usize,
 }
 
 impl Trail<'_> {
     /// The source to try next.
     pub(super) fn source(&self) -> &GitSource {
-        &self.source
+        self.first_try.as_ref().unwrap_or(&self.source)
     }
 
-    /// Follows the redirect if that is why an attempt failed; otherwise returns the error.
+    /// Prepares the next attempt if the last one needs a password or was redirected; otherwise
+    /// returns the error.
     pub(super) async fn go_on(&mut self, error: ModuleFetchError) -> Result<(), ModuleFetchError> {
-        if !error.is_git_redirect() || self.hops == MAX_HOPS {
-            let is_guest = matches!(self.source.git_access, GitAccess::Guest(_));
-            let url = self.source.asked_url().filter(|_| is_guest && error.is_about_git_login());
-            return Err(url.map_or(error, |url| self.git.withheld(&self.source, &url)));
+        if error.is_about_git_login() && self.first_try.take().is_some() {
+            return Ok(());
         }
-        self.hops += 1;
-        let next = self.git.redirect(&self.source).await?.ok_or(error)?;
-        self.source = self.git.admitted(next).await?;
+        if !error.is_git_redirect() || self.hops == MAX_HOPS {
+            return Err(self.git.explained(error, &self.source));
+        }
+        let next = self.git.redirect(self.source()).await?.ok_or(error)?;
+        let (address, login) = without_login(next.as_str())?;
+        let next = GitSource {
+            asked_at: Some(address),
+            login: login.or_else(|| self.specified.login.clone()),
+            by: SpecifiedBy::Others,
+            ..self.specified.clone()
+        };
+        *self = Self { hops: self.hops + 1, ..self.git.trail(&next).await? };
         Ok(())
     }
 }
 
 impl GitProgram {
-    /// Starts with the address in `source`.
-    pub(super) async fn trail(&self, source: &GitSource) -> Result<Trail<'_>, ModuleFetchError> {
-        Ok(Trail { git: self, source: self.admitted(source.clone()).await?, hops: 0 })
+    /// Starts with the address in `specified`.
+    pub(super) async fn trail(&self, specified: &GitSource) -> Result<Trail<'_>, ModuleFetchError> {
+        let source = self.admitted(specified.clone()).await?;
+        let first_try = source.with_empty_password();
+        Ok(Trail { git: self, specified: specified.clone(), source, first_try, hops: 0 })
     }
 
     /// Determines which settings and credentials git may use for the source.
     async fn admitted(&self, source: GitSource) -> Result<GitSource, ModuleFetchError> {
         let Some(http) = &self.http else {
-            return Ok(source);
+            return if source.is_on_disk() { Ok(source) } else { Err(ModuleFetchError::Offline) };
         };
         let Some(url) = source.asked_url() else {
             // Git may accept the URL, but its server is unknown here, so it cannot be checked.
@@ -112,31 +146,89 @@ impl GitProgram {
             source.by == SpecifiedBy::Others && url.scheme().starts_with("http");
         let asked_at = is_spelled_by_others.then(|| url.to_string()).or(source.asked_at);
         let source = GitSource { asked_at, ..source };
-        self.refuse_chance_match(&source).await?;
-        if source.by == SpecifiedBy::Others
-            && source.is_on_disk()
-            && http.rules().purpose() != Purpose::Own
-            && self.rewritten(&source).await? == source.address()
-        {
-            return Err(ModuleFetchError::DiskOfOthers);
+        let settings = self.user_settings().await?;
+        let replacement = settings.replace(source.address())?;
+        let (source, url, replacement) = match replacement {
+            Some(it) if !it.names_server && is_web(&it.address) => {
+                let url = Url::parse(&it.address).map_err(|_| ModuleFetchError::BadUrl)?;
+                let mut replaced = source.replaced_by(url.as_str())?;
+                let access = http.rules().access(replaced.by, &url);
+                replaced.login.take_if(|_| access < Access::Everything);
+                let url = replaced.asked_url().ok_or(ModuleFetchError::BadUrl)?;
+                (replaced, url, None)
+            }
+            replacement => (source, url, replacement),
+        };
+        let access = http.rules().access(source.by, &url);
+        if http.rules().purpose() != Purpose::Own {
+            if source.by == SpecifiedBy::Others && source.is_on_disk() && replacement.is_none() {
+                return Err(ModuleFetchError::DiskOfOthers);
+            }
+            if access < Access::Everything {
+                return self.public(http, source, url, replacement).await;
+            }
         }
-        let (rules, is_web) = (http.rules(), matches!(url.scheme(), "http" | "https"));
-        let access = rules.access(source.by, &url);
-        let has_own_login = source.login.as_ref().is_some_and(|it| it.password.is_some());
-        let takes_wrong_login = is_web && !self.may_log_in(&url, access, has_own_login);
-        let git_access = match rules.purpose() {
-            Purpose::Published | Purpose::Mended if access < Access::Everything => {
-                return self.public(http, source, url).await;
-            }
-            Purpose::Own if !is_web => GitAccess::Users,
-            Purpose::Own | Purpose::Published | Purpose::Mended
-                if takes_wrong_login && self.rewritten(&source).await? == source.address() =>
-            {
-                self.guest(&url, &[]).await?
-            }
-            Purpose::Own | Purpose::Published | Purpose::Mended => GitAccess::UsersToThisServer,
+        match replacement {
+            Some(replacement) => self.at_users_address(source, &replacement).await,
+            None => self.at_own_address(source, &url, access, &settings).await,
+        }
+    }
+
+    /// Prepares a source that the user's settings lead to another address.
+    async fn at_users_address(
+        &self,
+        source: GitSource,
+        Replacement { address, .. }: &Replacement,
+    ) -> Result<GitSource, ModuleFetchError> {
+        let source = GitSource { git_access: GitAccess::UsersToThisServer, ..source };
+        let Some(url) = Url::parse(address).ok().filter(|_| is_web(address)) else {
+            return Ok(source);
+        };
+        let source = source.replaced_by(address)?;
+        if url.password().is_some() && !self.may_log_in(&url, Access::Everything, true) {
+            return Ok(GitSource { git_access: GitAccess::Guest(self.guest().await?), ..source });
+        }
+        Ok(source)
+    }
+
+    /// Prepares a source that git fetches from `url`.
+    async fn at_own_address(
+        &self,
+        source: GitSource,
+        url: &Url,
+        access: Access,
+        settings: &UserSettings,
+    ) -> Result<GitSource, ModuleFetchError> {
+        // With a user name, git skips entries of `.netrc` and may reach those of other hosts.
+        let has_own_login = source
+            .login
+            .as_ref()
+            .is_some_and(|it| it.password.is_some() || access < Access::Everything);
+        let git_access = if !is_web(url.as_str()) {
+            GitAccess::UsersToThisServer
+        } else if !self.may_log_in(url, access, has_own_login) {
+            GitAccess::Guest(self.guest().await?)
+        } else if access == Access::Everything {
+            GitAccess::UsersToThisServer
+        } else if settings.have_login_for_any_host() {
+            GitAccess::Guest(self.guest().await?)
+        } else {
+            GitAccess::OfThisHost
         };
         Ok(GitSource { git_access, ..source })
+    }
+
+    /// Restricts an admitted source whose repository names a server for git-lfs, which can be any.
+    pub(super) async fn for_any_server(
+        &self,
+        source: &GitSource,
+    ) -> Result<GitSource, ModuleFetchError> {
+        let is_guest = matches!(source.git_access, GitAccess::Guest(_))
+            || self.netrc.iter().any(|login| login.place.is_none())
+            || self.user_settings().await?.have_login_for_any_host();
+        let git_access =
+            if is_guest { GitAccess::Guest(self.guest().await?) } else { GitAccess::OfThisHost };
+        Ok(GitSource { git_access, ..source.clone() })
     }
 
     /// Whether git may look up the credentials for `url` itself. It uses the first entry in
@@ -159,11 +251,23 @@ impl GitProgram {
         let mut named = self.netrc.iter().filter(|it| it.place.is_some());
         let right = named.find(|it| is_for(it, &place));
         let secrets = |it: &Login| (it.name.clone(), it.password.clone());
+        // Git completes an entry from those that follow it.
+        let right = right.filter(|it| !it.name.is_empty() && !it.password.expose().is_empty());
         keeps_secrets(url) && (taken.is_none() || taken.map(secrets) == right.map(secrets))
     }
 
-    /// The error for a server that requires credentials which `source` must not use.
-    fn withheld(&self, source: &GitSource, url: &Url) -> ModuleFetchError {
+    /// Says why, if git failed for want of credentials that `source` must not use.
+    fn explained(&self, error: ModuleFetchError, source: &GitSource) -> ModuleFetchError {
+        let is_restricted = match source.git_access {
+            GitAccess::Users | GitAccess::UsersToThisServer => false,
+            GitAccess::OfThisHost => self.has_askpass,
+            GitAccess::Guest(_) => true,
+        };
+        let has_password = source.login.as_ref().is_some_and(|it| it.password.is_some());
+        let is_withheld = is_restricted && !has_password && error.is_about_git_login();
+        let Some(url) = &source.asked_url().filter(|_| is_withheld) else {
+            return error;
+        };
         let is_allowed = |http: &Client| http.rules().access(source.by, url) == Access::Everything;
         if self.http.as_ref().is_some_and(is_allowed) {
             let place = place_of(url).unwrap_or_default();
@@ -181,8 +285,9 @@ impl GitProgram {
         http: &Client,
         source: GitSource,
         url: Url,
+        replacement: Option<Replacement>,
     ) -> Result<GitSource, ModuleFetchError> {
-        let rewritten = self.rewritten(&source).await?;
+        let rewritten = replacement.map_or_else(|| source.address().to_owned(), |it| it.address);
         if rewritten.starts_with("file:") || rewritten.starts_with('/') {
             // With `insteadOf`, the user says that the repository is on the local disk.
             return Ok(source);
@@ -190,10 +295,12 @@ impl GitProgram {
         let elsewhere = Url::parse(&rewritten).ok().filter(|it| *it != url);
         // A replacement with credentials or ssh is meant only for addresses that the user
         // specified.
-        let is_open = |url: &Url| url.scheme().starts_with("http") && url.username().is_empty();
+        let is_open = |url: &Url| {
+            is_web(url.as_str()) && url.username().is_empty() && url.password().is_none()
+        };
         if let Some(elsewhere) = elsewhere.filter(is_open) {
             return Ok(GitSource {
-                git_access: self.guest(&elsewhere, &[]).await?,
+                git_access: GitAccess::Guest(self.guest().await?),
                 asked_at: Some(elsewhere.to_string()),
                 ..source
             });
@@ -211,7 +318,7 @@ impl GitProgram {
             }
         }
         Ok(GitSource {
-            git_access: self.guest(&url, &addresses).await?,
+            git_access: GitAccess::Guest(self.guest().await? + &only_at(&url, &addresses)),
             asked_at: Some(url.to_string()),
             ..source
         })
@@ -231,63 +338,24 @@ impl GitProgram {
         Err(ExitCode::Local.error(error).hint(hint).into())
     }
 
-    /// The restricted settings for `url`. If `addresses` is not empty, git may connect only to
-    /// these.
-    async fn guest(&self, url: &Url, addresses: &[IpAddr]) -> Result<GitAccess, ModuleFetchError> {
+    /// The settings for [`GitAccess::Guest`].
+    async fn guest(&self) -> Result<String, ModuleFetchError> {
         let workspace = self.workspace(None).await?;
-        let list = ["config", "--null", "--type=path", "--get-regexp", NETWORK];
+        let list = ["config", "--null", "--type=path", "--get-regexp", FOR_GUESTS];
         let listed = workspace.git(Reach::Local, &list, Input::Nothing).await;
         // Git fails if no setting matches.
         let listed = String::from_utf8_lossy(&listed.unwrap_or_default()).into_owned();
-        let mut settings: String = listed.split('\0').filter_map(setting).collect();
-        settings.push_str("[http]\n\tfollowRedirects = false\n");
-        if let (Some(host), Some(port)) = (url.host_str(), url.port_or_known_default())
-            && !addresses.is_empty()
-        {
-            let addresses: Vec<String> = addresses.iter().map(ToString::to_string).collect();
-            let addresses = addresses.join(",");
-            settings.extend(["\tcurloptResolve = ", host, ":", &port.to_string(), ":"]);
-            settings.extend([&addresses, "\n"]);
-        }
-        Ok(GitAccess::Guest(settings))
-    }
-
-    /// Refuses an address that matches a user's `insteadOf` setting by chance. Git compares plain
-    /// text, so a setting for `https://git.example` also applies to
-    /// `https://git.example.evil.example`, including its credentials.
-    async fn refuse_chance_match(&self, source: &GitSource) -> Result<(), ModuleFetchError> {
-        let workspace = self.workspace(None).await?;
-        let list = ["config", "--null", "--get-regexp", INSTEAD_OF];
-        let listed = workspace.git(Reach::Local, &list, Input::Nothing).await;
-        // Git fails if no setting matches.
-        let listed = String::from_utf8_lossy(&listed.unwrap_or_default()).into_owned();
-        let values = listed.split('\0').filter_map(|it| it.split_once('\n'));
-        let prefixes = values.map(|(_, prefix)| prefix);
-        let fitting = prefixes.filter(|prefix| source.address().starts_with(prefix));
-        let counts = fitting.max_by_key(|prefix| prefix.len());
-        if counts.is_some_and(|prefix| fits_by_chance(prefix, source.address())) {
-            return Err(ModuleFetchError::BadGitSource {
-                what: "one of your `url.*.insteadOf` settings matches only part of a name in its URL; end that setting with `/`",
-            });
-        }
-        Ok(())
-    }
-
-    /// The address that git uses for a source after applying `insteadOf`.
-    async fn rewritten(&self, source: &GitSource) -> Result<String, ModuleFetchError> {
-        let workspace = self.workspace(None).await?;
-        let arguments = ["ls-remote", "--get-url", "--", source.address()];
-        let shown = workspace.git(Reach::Local, &arguments, Input::Nothing);
-        Ok(String::from_utf8_lossy(&shown.await?).trim_end().to_owned())
+        let settings: String = listed.split('\0').filter_map(setting).collect();
+        Ok(settings + "[http]\n\tfollowRedirects = false\n")
     }
 
     /// The target of the server's redirect for a source.
-    async fn redirect(&self, source: &GitSource) -> Result<Option<GitSource>, ModuleFetchError> {
+    async fn redirect(&self, source: &GitSource) -> Result<Option<Url>, ModuleFetchError> {
         let Some(url) = source.asked_url() else {
             return Ok(None);
         };
         let workspace = self.workspace(Some(source)).await?;
-        let list = ["ls-remote", "--", source.address(), "HEAD"];
+        let list = ["ls-remote", "--", &workspace.address_of(source), "HEAD"];
         let trace = workspace.trace(&list).await?;
         let headers = trace.lines().filter_map(|line| line.split_once("Recv header: "));
         let mut fields = headers.filter_map(|(_, header)| header.split_once(':'));
@@ -305,25 +373,27 @@ impl GitProgram {
                 reason: "it leads from https to an unencrypted connection",
             });
         }
-        let (address, login) = without_login(next.as_str())?;
-        Ok(Some(GitSource {
-            asked_at: Some(address),
-            login: login.or_else(|| source.login.clone()),
-            by: SpecifiedBy::Others,
-            ..source.clone()
-        }))
+        Ok(Some(next))
     }
 }
 
-/// Whether the prefix matches the address but ends within a name.
-fn fits_by_chance(prefix: &str, address: &str) -> bool {
-    address.strip_prefix(prefix).is_some_and(|rest| {
-        let ends_name = rest.is_empty() || rest == ".git" || rest.starts_with(['/', ':']);
-        !ends_name && !prefix.ends_with(['/', ':', '@'])
-    })
+fn is_web(address: &str) -> bool {
+    let scheme = address.split_once("://").map(|(scheme, _)| scheme.to_ascii_lowercase());
+    matches!(scheme.as_deref(), Some("http" | "https"))
 }
 
-fn quoted(text: &str) -> String {
+/// The settings that let git connect to the server of `url` only at `addresses`, if there are any.
+fn only_at(url: &Url, addresses: &[IpAddr]) -> String {
+    let (Some(host), Some(port), [_, ..]) =
+        (url.host_str(), url.port_or_known_default(), addresses)
+    else {
+        return String::new();
+    };
+    let addresses: Vec<String> = addresses.iter().map(ToString::to_string).collect();
+    format!("[http]\n\tcurloptResolve = {host}:{port}:{}\n", addresses.join(","))
+}
+
+pub(super) fn quoted(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
@@ -331,9 +401,11 @@ fn quoted(text: &str) -> String {
 fn setting(listed: &str) -> Option<String> {
     let (key, value) = listed.split_once('\n')?;
     let (section, name) = key.rsplit_once('.')?;
-    let place = section.strip_prefix("http.").map(quoted);
-    let place = place.map_or_else(String::new, |place| format!(" {place}"));
-    Some(format!("[http{place}]\n\t{name} = {}\n", quoted(value)))
+    let section = match section.split_once('.') {
+        Some((section, place)) => &format!("{section} {}", quoted(place)),
+        None => section,
+    };
+    Some(format!("[{section}]\n\t{name} = {}\n", quoted(value)))
 }
 
 /// Whether git with this version knows `http.curloptResolve`.
@@ -346,7 +418,6 @@ fn has_fixed_addresses(version: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::secret::Secret;
 
     #[test]
     fn old_git_looks_up_addresses_again() {
@@ -359,23 +430,6 @@ mod tests {
             ("", false),
         ] {
             assert_eq!(has_fixed_addresses(version), expected, "{version}");
-        }
-    }
-
-    #[test]
-    fn prefixes_that_end_within_a_name_fit_by_chance() {
-        for (prefix, address, expected) in [
-            ("https://git.example", "https://git.example/a", false),
-            ("https://git.example", "https://git.example:444/a", false),
-            ("https://git.example", "https://git.example.evil.example/a", true),
-            ("https://git.example", "https://git.examplesecret.git", true),
-            ("https://git.example/net", "https://git.example/net.git", false),
-            ("https://git.example/net", "https://git.example/network", true),
-            ("https://git.example/", "https://git.example/a", false),
-            ("https://", "https://git.example/a", false),
-            ("git://git.example", "https://git.example.evil.example/a", false),
-        ] {
-            assert_eq!(fits_by_chance(prefix, address), expected, "{prefix} {address}");
         }
     }
 
@@ -402,6 +456,7 @@ mod tests {
         // The expected values are for an address from the user, and for one from others.
         for (url, netrc, users, others) in [
             ("https://git.example/x", vec![host, any], true, true),
+            ("https://git.example/x", vec![("git.example", ""), any], true, false),
             ("https://GIT.example/x", vec![host], true, true),
             ("https://git.example:8443/x", vec![host], true, false),
             ("https://git.example.:8443/x", vec![host], true, false),

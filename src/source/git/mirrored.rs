@@ -4,7 +4,7 @@
 //! The new state is created in a private repository, so that a caller can refuse it before any of
 //! it is served. Tags that moved at the origin keep their old commits.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use super::checkout::CheckoutPart;
@@ -260,7 +260,7 @@ impl Present {
         let names = ["HEAD", "refs/heads/*", "refs/tags/*"];
         let origin = remote_refs(&repository.workspace, source, &["--symref"], &names).await?;
         let moved_tags = self.refs.moved_tags(&origin);
-        let is_wanted = |tag: &&String| source.reference.as_ref() == Some(*tag);
+        let is_wanted = |tag: &&String| source.may_name(tag);
         if let Some(tag) = moved_tags.iter().find(is_wanted) {
             return Err(ModuleFetchError::MovedTag { tag: tag.clone() });
         }
@@ -275,9 +275,16 @@ impl Present {
             repository.fetch(source, &missing).await?;
             self.refs = repository.refs().await?;
         }
-        self.refs.head = origin.head.or(self.refs.head.take());
+        self.refs.head = origin.head.clone().or(self.refs.head.take());
         repository.head.clone_from(&self.refs.head);
-        Ok((repository.commit(part).await?, moved_tags, conflicting))
+        let commit = repository.commit(part).await?;
+        if let Some(name) = &source.reference {
+            let at_origin = repository.find_without(source, &self.refs.unknown_to(&origin)).await?;
+            if at_origin.is_some_and(|it| it != commit) {
+                return Err(ModuleFetchError::MovedTag { tag: name.clone() });
+            }
+        }
+        Ok((commit, moved_tags, conflicting))
     }
 }
 
@@ -369,15 +376,33 @@ impl Repository {
         Ok(conflicting.map(|(tag, _)| tag.to_owned()).collect())
     }
 
+    /// The commit of `source` if these names did not exist. Git prefers a name to a short commit.
+    async fn find_without(
+        &self,
+        source: &GitSource,
+        names: &BTreeMap<String, CommitId>,
+    ) -> Result<Option<CommitId>, ModuleFetchError> {
+        self.forget(names.keys()).await?;
+        let found = self.find(source).await?;
+        self.change_refs(names.iter().map(|(name, id)| format!("create {name} {id}\n")).collect())
+            .await?;
+        Ok(found)
+    }
+
     /// Removes names, so that others can take their place.
-    async fn forget(&self, names: &[String]) -> Result<(), ModuleFetchError> {
-        if names.is_empty() {
+    async fn forget(
+        &self,
+        names: impl IntoIterator<Item = &String>,
+    ) -> Result<(), ModuleFetchError> {
+        self.change_refs(names.into_iter().map(|name| format!("delete {name}\n")).collect()).await
+    }
+
+    async fn change_refs(&self, lines: Vec<String>) -> Result<(), ModuleFetchError> {
+        if lines.is_empty() {
             return Ok(());
         }
-        let lines = names.iter().map(|name| format!("delete {name}\n"));
-        let input = Input::Text(lines.collect());
-        let forgotten = self.workspace.git(Reach::Local, &["update-ref", "--stdin"], input);
-        forgotten.await.map(drop)
+        let input = Input::Text(lines.concat());
+        self.workspace.git(Reach::Local, &["update-ref", "--stdin"], input).await.map(drop)
     }
 
     async fn refs(&self) -> Result<Refs, ModuleFetchError> {

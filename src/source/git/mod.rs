@@ -17,6 +17,7 @@ mod repository;
 mod served;
 mod source;
 mod submodules;
+mod user_settings;
 mod words;
 
 pub use checkout::{Checkout, CheckoutPart};

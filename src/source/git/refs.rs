@@ -175,6 +175,12 @@ impl Refs {
         replaced.map(|(_, branch)| format!("{BRANCHES_OF_CLONE}{branch}")).collect()
     }
 
+    /// The branches and tags that `origin` does not have, by their names in a clone, with their objects.
+    pub(super) fn unknown_to(&self, origin: &Self) -> BTreeMap<String, CommitId> {
+        let unknown = self.named.iter().filter(|(name, _)| !origin.named.contains_key(*name));
+        unknown.map(|(name, target)| (name_in_clone(name), target.object.clone())).collect()
+    }
+
     /// Adds the `known` branches and tags that are missing.
     pub(super) fn restore(&mut self, known: &Self) {
         for (name, target) in &known.named {
@@ -301,10 +307,14 @@ impl Refs {
 
     /// Like [`Refs::packed`], but with the names that a clone uses.
     pub(super) fn packed_for_clone(&self) -> String {
-        packed(self.named.iter(), |name| match name.strip_prefix(BRANCHES) {
-            Some(branch) => format!("{BRANCHES_OF_CLONE}{branch}"),
-            None => name.to_owned(),
-        })
+        packed(self.named.iter(), name_in_clone)
+    }
+}
+
+fn name_in_clone(name: &str) -> String {
+    match name.strip_prefix(BRANCHES) {
+        Some(branch) => format!("{BRANCHES_OF_CLONE}{branch}"),
+        None => name.to_owned(),
     }
 }
 

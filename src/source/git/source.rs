@@ -42,6 +42,8 @@ pub struct GitSource {
     /// The address to fetch from if it is not `url`: the target of a redirect, or a submodule's
     /// `USER@HOST:PATH`. Such a path is relative to the home directory, which a URL cannot express.
     pub(super) asked_at: Option<String>,
+    /// Whether `asked_at` is the result of the user's `insteadOf`.
+    pub(super) is_replaced: bool,
     /// Who specified the source.
     pub by: SpecifiedBy,
     /// The user settings and credentials that git may use.
@@ -102,6 +104,7 @@ impl GitSource {
             login,
             key,
             asked_at: None,
+            is_replaced: false,
             by: SpecifiedBy::User,
             git_access: GitAccess::Users,
         })
@@ -110,6 +113,12 @@ impl GitSource {
     /// The commit, if the source names a full one. Branches and tags with that name are ignored.
     pub fn commit(&self) -> Option<CommitId> {
         self.reference.as_ref()?.to_ascii_lowercase().parse().ok()
+    }
+
+    /// Whether the ref may depend on this tag, as `refs/tags/v1` and `v1~2` depend on `v1`.
+    pub(super) fn may_name(&self, tag: &str) -> bool {
+        let name = self.reference.as_deref().and_then(|it| it.split(['~', '^']).next());
+        matches!(name.and_then(|it| it.strip_suffix(tag)), Some("" | "tags/" | "refs/tags/"))
     }
 
     /// Whether the repository is on the local disk.
@@ -312,6 +321,7 @@ mod tests {
             login: None,
             key: Some(Secret::new("hi")),
             asked_at: None,
+            is_replaced: false,
             by: SpecifiedBy::User,
             git_access: GitAccess::Users,
         };

@@ -1,7 +1,7 @@
 //! The parts of git's messages that explain a failure.
 
 use crate::failure::ExitCode;
-use crate::secret::masked;
+use crate::secret::{Secret, masked};
 use crate::source::ModuleFetchError;
 
 /// How much of the end of the messages is kept, in bytes.
@@ -33,8 +33,10 @@ impl Words {
     }
 
     /// The last messages as one line, without progress, control characters and secrets.
-    pub(super) fn text(&self) -> String {
-        let text = String::from_utf8_lossy(&self.kept);
+    pub(super) fn text(self, passwords: &[Secret]) -> String {
+        let kept = String::from_utf8_lossy(&self.kept).into_owned().into_bytes();
+        let kept = passwords.iter().fold(kept, |kept, password| password.masked_in(kept));
+        let text = String::from_utf8_lossy(&kept);
         let lines = text.split(['\n', '\r']).map(str::trim);
         let lines = lines.filter(|line| !line.is_empty() && !is_progress(line));
         let clean = |c: char| if c.is_control() { ' ' } else { c };
@@ -60,12 +62,13 @@ mod tests {
     fn text(stderr: &str) -> String {
         let mut words = Words::default();
         words.take(stderr.as_bytes()).unwrap();
-        words.text()
+        words.text(&[Secret::new("hunter2hunter2")])
     }
 
     #[test]
     fn passwords_control_characters_and_progress_are_not_shown() {
         for (stderr, expected) in [
+            ("remote: hunter2hunter2 has expired", "remote: *** has expired"),
             (
                 "fatal: unable to access 'https://u:secret@h/a.git/'\x1b[2J\nremote: no\n",
                 "fatal: unable to access 'https://***@h/a.git/' [2J; remote: no",
@@ -90,6 +93,6 @@ mod tests {
         let taken = (0..1000).take_while(|_| words.take(&piece).is_ok()).count();
         assert_eq!(taken, 64);
         assert!(words.kept.capacity() < 4 << 20);
-        assert_eq!(words.text().len(), SHOWN);
+        assert_eq!(words.text(&[]).len(), SHOWN);
     }
 }

@@ -155,9 +155,6 @@ impl ModuleGetter {
                 Ok(GotModule::Files(PackageIdentity::Archive(digest)))
             }
             "git" => {
-                if self.http.is_none() && !source.is_on_disk() {
-                    return Err(ModuleFetchError::Offline);
-                }
                 let source = GitSource::of(module)?;
                 let commit = self.git.get(source, dest, self.limits).await?;
                 Ok(GotModule::Files(PackageIdentity::Commit(commit)))

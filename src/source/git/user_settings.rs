@@ -1,0 +1,108 @@
+//! The user's git settings, as far as they change addresses or hand out credentials.
+
+use url::Url;
+
+use super::command::{GitProgram, Input, Reach};
+use crate::http::place_of;
+use crate::source::ModuleFetchError;
+
+/// The output of `git config --null --list`. It can contain passwords.
+pub(super) struct UserSettings(String);
+
+/// The result of a setting `url.*.insteadOf`. It can contain a password.
+pub(super) struct Replacement {
+    pub(super) address: String,
+    /// Whether the setting names the server. One such as `url.https://.insteadOf` leaves it to the
+    /// author of the address.
+    pub(super) names_server: bool,
+}
+
+impl GitProgram {
+    pub(super) async fn user_settings(&self) -> Result<UserSettings, ModuleFetchError> {
+        let workspace = self.workspace(None).await?;
+        let listed = workspace.git(Reach::Local, &["config", "--null", "--list"], Input::Nothing);
+        Ok(UserSettings(String::from_utf8_lossy(&listed.await?).into_owned()))
+    }
+}
+
+impl UserSettings {
+    fn entries(&self) -> impl DoubleEndedIterator<Item = (&str, &str)> {
+        self.0.split('\0').filter_map(|entry| entry.split_once('\n'))
+    }
+
+    /// Whether git would send some credentials to any server that asks.
+    pub(super) fn have_login_for_any_host(&self) -> bool {
+        self.entries().any(|(key, value)| match key {
+            "http.extraheader" | "http.sslcert" => !value.is_empty(),
+            // CI jobs often have a line of shell that prints the password.
+            "credential.helper" => value.contains("password="),
+            _ => false,
+        })
+    }
+
+    /// Applies the first of the longest settings `url.*.insteadOf` that match, as git does.
+    ///
+    /// Git compares plain text, so a setting for `https://git.example` would also apply to
+    /// `https://git.example.evil.example`, including its credentials. Such an address is refused.
+    pub(super) fn replace(&self, address: &str) -> Result<Option<Replacement>, ModuleFetchError> {
+        let matching = self.entries().filter_map(|(key, prefix)| {
+            let base = key.strip_prefix("url.")?.strip_suffix(".insteadof")?;
+            Some((base, prefix, address.strip_prefix(prefix)?))
+        });
+        let longest = matching.rev().max_by_key(|(_, prefix, _)| prefix.len());
+        let Some((base, prefix, rest)) = longest else {
+            return Ok(None);
+        };
+        let ends_name = rest.is_empty() || rest == ".git" || rest.starts_with(['/', ':']);
+        if !ends_name && !prefix.ends_with(['/', ':', '@']) {
+            return Err(ModuleFetchError::BadGitSource {
+                what: "one of your `url.*.insteadOf` settings matches only part of a name in its URL; end that setting with `/`",
+            });
+        }
+        let address = format!("{base}{rest}");
+        let server = |text: &str| place_of(&Url::parse(text).ok()?);
+        Ok(Some(Replacement { names_server: server(base) == server(&address), address }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn prefixes_that_end_within_a_name_are_refused() {
+        for (prefix, address, expected) in [
+            ("https://git.example", "https://git.example/a", false),
+            ("https://git.example", "https://git.example:444/a", false),
+            ("https://git.example", "https://git.example.evil.example/a", true),
+            ("https://git.example", "https://git.examplesecret.git", true),
+            ("https://git.example/net", "https://git.example/net.git", false),
+            ("https://git.example/net", "https://git.example/network", true),
+            ("https://git.example/", "https://git.example/a", false),
+            ("https://", "https://git.example/a", false),
+            ("git://git.example", "https://git.example.evil.example/a", false),
+        ] {
+            let settings = UserSettings(format!("url.x.insteadof\n{prefix}\0"));
+            assert_eq!(settings.replace(address).is_err(), expected, "{prefix} {address}");
+        }
+    }
+
+    #[test]
+    fn the_first_of_the_longest_prefixes_applies() {
+        let settings = [
+            ("https://", "git://"),
+            ("https://ci:pw@a.example", "git://a.example"),
+            ("https://late.example", "git://a.example"),
+        ];
+        let settings = settings.map(|(base, prefix)| format!("url.{base}.insteadof\n{prefix}\0"));
+        let settings = UserSettings(settings.concat());
+        for (address, expected) in [
+            ("git://a.example/x", ("https://ci:pw@a.example/x", true)),
+            ("git://a.example:1/x", ("https://ci:pw@a.example:1/x", false)),
+            ("git://b.example/x", ("https://b.example/x", false)),
+        ] {
+            let replaced = settings.replace(address).unwrap().unwrap();
+            assert_eq!((&*replaced.address, replaced.names_server), expected);
+        }
+    }
+}
