@@ -210,7 +210,8 @@ impl<'e> Context<'e> {
     }
 
     pub(super) fn root_module(&self, dir: PathBuf, tool: ToolChoice) -> RootModule {
-        let root = RootModule::new(dir, self.environment, tool);
+        let mut root = RootModule::new(dir, self.environment, tool);
+        root.locks_dir.take_if(|dir| self.checkout.link_on_way_to(dir).is_some());
         let home = home_dir(self.environment);
         let root = if self.is_recursive { root.below(&self.dir, home.as_deref()) } else { root };
         root.without(self.cache.dir()).with_variables(self.variables.clone())
@@ -529,6 +530,13 @@ impl<'e> Context<'e> {
             UnlockedEntries::Refused
         };
         let dir = self.dir.join(config.plugin_cache_dir.as_ref()?);
+        if let Some(link) = self.checkout.link_on_way_to(&dir) {
+            let link = link.display();
+            self.printer.warning(&format!(
+                "not using the plugin cache, because `{link}` is a link in the repository"
+            ));
+            return None;
+        }
         let cache = PluginCache::new(&dir, tool, unlocked);
         Some(if self.checkout.contains(&dir) { cache.in_checkout() } else { cache })
     }

@@ -29,7 +29,7 @@ impl Project {
         let of_option = args.config.as_ref().map(|named| dir.join(named));
         let variable = environment.non_empty(environment::PROVENDER_CONFIG);
         let found = match of_option.or_else(|| variable.map(|named| started_in.join(named))) {
-            Some(path) => Some(FoundProjectFile::named(path)?),
+            Some(path) => Some(FoundProjectFile::named(path, home_dir(environment).as_deref())?),
             None => FoundProjectFile::around(dir, home_dir(environment).as_deref())?,
         };
         let rules = found.as_ref().map(|found| found.file.rules.clone());

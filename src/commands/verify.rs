@@ -368,6 +368,7 @@ impl VerifyArgs {
             name: name(file),
             path: context.path(file),
             tool: context.tool,
+            root: None,
         };
         Ok(self.lock.iter().map(site).collect())
     }
@@ -414,7 +415,12 @@ fn whole_mirror(context: &Context<'_>, mirror: &str) -> Result<MirrorStore, Comm
 }
 
 fn lock_site(name: Option<String>, module: &RootModule) -> LockSite {
-    LockSite { name, path: module.dir.join(LOCK_FILE_NAME), tool: module.tool }
+    LockSite {
+        name,
+        path: module.dir.join(LOCK_FILE_NAME),
+        tool: module.tool,
+        root: Some(module.clone()),
+    }
 }
 
 /// How many files to read and hash at once: `--jobs`, or else the number of processors, because

@@ -43,6 +43,12 @@ impl Checkout {
         checkout
     }
 
+    /// A link on the way to `path` that the author of a repository may have made.
+    pub fn link_on_way_to<'p>(&self, path: &'p Path) -> Option<&'p Path> {
+        path.ancestors()
+            .find(|it| it.is_symlink() && it.parent().is_some_and(|dir| self.contains(dir)))
+    }
+
     /// Whether `path` is in any repository, even if it is a link to another place.
     pub fn contains(&self, path: &Path) -> bool {
         let home = self.home.as_deref().filter(|_| !self.is_at_home);

@@ -64,6 +64,9 @@ pub enum ModuleProblem {
         dir: PathBuf,
         source: BoundaryError,
     },
+    /// `install` could replace the files after they were read.
+    #[error("`{}` is part of an installed package", dir.display())]
+    Installed { dir: PathBuf },
     /// Deeper than any real configuration.
     #[error("it is nested more than {0} modules deep")]
     TooDeep(usize),
@@ -104,6 +107,9 @@ impl Failure for ModuleProblem {
                 ExitCode::Local.hint("rename the module call")
             }
             Self::Link { .. } => ExitCode::Local.hint(LINKS),
+            Self::Installed { .. } => {
+                ExitCode::Local.hint("use the source of that package, followed by `//DIRECTORY`")
+            }
             Self::NotInstalled => {
                 ExitCode::Local.hint("run `provender install --modules-only` first")
             }

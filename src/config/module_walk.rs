@@ -459,7 +459,7 @@ impl ModuleWalk {
         let joined = clean_path(&format!("{}/{path}", caller.dir));
         let dir = self.root_dir.join(&joined);
         let resolved = disk::resolve_links(&self.root_dir, &joined);
-        let resolved = resolved.ok().filter(|_| dir.is_dir());
+        let resolved = resolved.ok().filter(|_| disk::real_path(&dir).is_ok_and(|it| it.is_dir()));
         let Some(resolved) = resolved else {
             return Err(ModuleProblem::NoDirectory { dir });
         };
@@ -473,6 +473,9 @@ impl ModuleWalk {
         let repository = repository.filter(|it| it.names(&self.root_dir, &joined));
         match repository.map(|it| it.resolve(&dir)) {
             Some(Err(source)) => Err(ModuleProblem::Link { dir, source }),
+            Some(Ok(real)) if repository.is_some_and(|it| it.is_replaceable(&real)) => {
+                Err(ModuleProblem::Installed { dir })
+            }
             Some(Ok(_)) | None => Ok(resolved),
         }
     }

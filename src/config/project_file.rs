@@ -49,7 +49,11 @@ pub struct FoundProjectFile {
 
 impl FoundProjectFile {
     /// Reads the file that the user named.
-    pub fn named(path: PathBuf) -> Result<Self, ProjectFileError> {
+    pub fn named(path: PathBuf, home: Option<&Path>) -> Result<Self, ProjectFileError> {
+        let mut links = path.ancestors().filter(|it| it.is_symlink());
+        if let Some(top) = links.find_map(|link| own_repository(link.parent()?, home)) {
+            return Self::in_repository(path, &top);
+        }
         let bytes = disk::read_capped(&path, MOST_BYTES)?;
         Self::parse(path, &bytes)
     }
@@ -64,8 +68,12 @@ impl FoundProjectFile {
         let Some(path) = files.find(|file| file.symlink_metadata().is_ok()) else {
             return Ok(None);
         };
-        match Boundary::of(&top).read_capped(&path, MOST_BYTES) {
-            Ok(bytes) => Self::parse(path, &bytes).map(Some),
+        Self::in_repository(path, &top).map(Some)
+    }
+
+    fn in_repository(path: PathBuf, top: &Path) -> Result<Self, ProjectFileError> {
+        match Boundary::of(top).read_capped(&path, MOST_BYTES) {
+            Ok(bytes) => Self::parse(path, &bytes),
             Err(source) => Err(ProjectFileError::Unreadable { path, source }),
         }
     }
@@ -135,7 +143,7 @@ mod tests {
         for (count, is_read) in [(1000, true), (100_000, false)] {
             fs::write(&path, format!("exclude = [{}]", "\"a/**\",".repeat(count))).unwrap();
             assert_eq!(FoundProjectFile::around(root.path(), None).is_ok(), is_read, "{count}");
-            assert_eq!(FoundProjectFile::named(path.clone()).is_ok(), is_read, "{count}");
+            assert_eq!(FoundProjectFile::named(path.clone(), None).is_ok(), is_read, "{count}");
         }
     }
 

@@ -15,13 +15,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
-use std::fs;
 use std::path::{Component, Path, PathBuf};
+use std::{fs, io};
 
 use crate::address::{DirPattern, Tool};
 use crate::config::scan::LocalCalls;
 use crate::config::{ChosenBy, RootModulesError, SkippedDirectory, ToolChoice};
-use crate::disk::{DiskError, follow_links};
+use crate::disk::{DiskError, Way};
 use crate::document::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 
 mod call_graph;
@@ -213,7 +213,7 @@ impl<'s> Walk<'s> {
             };
             self.to_visit.extend(names.dirs.iter().map(below));
             for name in &names.links {
-                match linked(&dir, place.relative.join(name)) {
+                match linked(&dir, place.relative.join(name), &self.search.data_dir) {
                     Ok(found) => self.links.extend(found),
                     Err(error) => {
                         self.skipped.push(SkippedDirectory::Unreadable(error));
@@ -311,12 +311,18 @@ fn choose_tools(roots: &mut [FoundRootModule]) {
 }
 
 /// The directory behind a link in `dir`, or `None` if the link is broken.
-fn linked(dir: &Path, relative: PathBuf) -> Result<Option<Place>, DiskError> {
+fn linked(dir: &Path, relative: PathBuf, data_dir: &Path) -> Result<Option<Place>, DiskError> {
     let link = dir.join(relative.file_name().unwrap_or_default());
-    let real = follow_links(|| link.canonicalize()).map_err(DiskError::on("read", &link))?;
-    let Some(real) = real.ok().filter(|real| real.is_dir()) else {
+    let Way { target: real, turns } = Way::of(&link).map_err(DiskError::on("read", &link))?;
+    let modules = Path::new(data_dir.file_name().unwrap_or_default()).join("modules");
+    if turns.iter().chain([&real]).flat_map(|it| it.ancestors()).any(|it| it.ends_with(&modules)) {
+        let error =
+            io::Error::other("it leads into an installed module, which `install` may replace");
+        return Err(DiskError::on("follow", &link)(error));
+    }
+    if !real.is_dir() {
         return Ok(None);
-    };
+    }
     let link = Link { relative: relative.clone(), target: real.clone() };
     Ok(Some(Place { relative, real, link: Some(link) }))
 }

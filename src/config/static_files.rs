@@ -74,7 +74,7 @@ fn names(dir: &Path) -> Vec<OsString> {
     let mut auto: Vec<OsString> = names.filter(|name| is_auto(&name.to_string_lossy())).collect();
     auto.sort();
     let fixed = ["terraform.tfvars", "terraform.tfvars.json"];
-    let fixed = fixed.iter().filter(|name| dir.join(name).is_file());
+    let fixed = fixed.iter().filter(|name| dir.join(name).is_file() || dir.join(name).is_symlink());
     fixed.map(OsString::from).chain(auto).collect()
 }
 
@@ -207,7 +207,7 @@ mod tests {
         let link = root.join("terraform.tfvars.json");
         for (target, expected) in [
             ("../tokens.tfvars.json", Some("tokens.tfvars.json`, outside")),
-            ("terraform.tfstate", Some("it is a link to")),
+            ("terraform.tfstate", Some("which may contain secrets")),
             ("other.tfvars.json", None),
         ] {
             std::os::unix::fs::symlink(target, &link).unwrap();

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
-use crate::disk::follow_links;
+use crate::disk::Way;
 use crate::disk::read::read;
 use crate::disk::system::resolved;
 
@@ -82,15 +82,7 @@ impl Boundary {
     /// stranger can make any directory look like one of these, so one must not hide another.
     fn closed_parts<'t>(&self, target: &'t Path) -> Vec<(&'t Path, usize)> {
         let is_below = |dir: &&Path| *dir != self.dir && dir.starts_with(&self.dir);
-        let places = self.closed.iter().filter(|closed| closed.is_absolute());
-        let places: Vec<PathBuf> = places.filter_map(|it| it.canonicalize().ok()).collect();
-        let names = self.closed.iter().filter(|closed| closed.is_relative());
-        let names = CLOSED.iter().map(Path::new).chain(names.map(|name| &**name));
-        let names: Vec<PathBuf> = names.map(lower_case).collect();
-        let is_named = |dir: &Path| {
-            let text = lower_case(dir);
-            places.iter().any(|place| place == dir) || names.iter().any(|it| text.ends_with(it))
-        };
+        let is_named = self.named_as_closed();
         let depth = |dir: &Path| match () {
             () if is_named(dir) || is_marked(dir) => Some(2),
             () if dir.join(MANIFEST).is_file() => Some(1),
@@ -98,6 +90,25 @@ impl Boundary {
         };
         let above = target.ancestors().take_while(is_below);
         above.filter_map(|dir| Some((dir, depth(dir)?))).collect()
+    }
+
+    /// Whether a path from [`Self::resolve`] is in a directory whose packages `install` may replace.
+    pub fn is_replaceable(&self, target: &Path) -> bool {
+        let is_named = self.named_as_closed();
+        self.closed_parts(target).iter().any(|(dir, _)| is_named(dir))
+    }
+
+    /// Recognises closed directories by their paths.
+    fn named_as_closed(&self) -> impl Fn(&Path) -> bool {
+        let places = self.closed.iter().filter(|closed| closed.is_absolute());
+        let places: Vec<PathBuf> = places.filter_map(|it| Some(Way::of(it).ok()?.target)).collect();
+        let names = self.closed.iter().filter(|closed| closed.is_relative());
+        let names = CLOSED.iter().map(Path::new).chain(names.map(|name| &**name));
+        let names: Vec<PathBuf> = names.map(lower_case).collect();
+        move |dir| {
+            let text = lower_case(dir);
+            places.iter().any(|place| place == dir) || names.iter().any(|it| text.ends_with(it))
+        }
     }
 
     /// Whether the text of `path`, relative to `base`, stays inside. If so, only a link can lead
@@ -123,10 +134,10 @@ impl Boundary {
         path.strip_prefix(&self.dir).unwrap_or(path)
     }
 
-    /// Follows all links in `path`. Fails if the target is outside, or if a link leads to a directory
-    /// with internal data.
+    /// Follows all links in `path`. Fails if the target is outside, or if a link leads to a state, or to
+    /// or through a directory with internal data.
     pub fn resolve(&self, path: &Path) -> Result<PathBuf, BoundaryError> {
-        let target = follow_links(|| resolved(path))??;
+        let Way { target, turns } = Way::of(path)?;
         if !target.starts_with(&self.dir) {
             let boundary = self.dir.clone();
             return Err(BoundaryError::Outside { target, boundary });
@@ -134,17 +145,22 @@ impl Boundary {
         if self.below(&target).components().count() > DEEPEST {
             return Err(BoundaryError::TooDeep { boundary: self.dir.clone() });
         }
-        let mut closed = self.closed_parts(&target).into_iter();
-        if closed.all(|(dir, depth)| Self::is_own(path, dir, depth)) {
-            Ok(target)
-        } else {
-            Err(BoundaryError::Closed { target })
+        for place in turns.iter().chain([&target]) {
+            let mut closed = self.closed_parts(place).into_iter();
+            if !closed.all(|(dir, depth)| Self::is_own(path, place, dir, depth)) {
+                return Err(BoundaryError::Closed { target: place.clone() });
+            }
         }
+        if is_state(&target) && !is_state(path) && path.is_symlink() {
+            return Err(BoundaryError::Closed { target });
+        }
+        path.metadata()?;
+        Ok(target)
     }
 
-    /// Whether `path` itself names a package in the directory `closed`, at this depth, and no link leads
-    /// out of that package.
-    fn is_own(path: &Path, closed: &Path, depth: usize) -> bool {
+    /// Whether `path` itself names a package in the directory `closed`, at this depth, and `place` is in
+    /// that package.
+    fn is_own(path: &Path, place: &Path, closed: &Path, depth: usize) -> bool {
         let Ok(path) = std::path::absolute(path) else {
             return false;
         };
@@ -157,7 +173,7 @@ impl Boundary {
         };
         let below = path.strip_prefix(named).unwrap_or(named);
         let package = closed.join(below.components().take(depth).collect::<PathBuf>());
-        resolved(&path).is_ok_and(|target| target.starts_with(package))
+        place.starts_with(package)
     }
 
     /// Reads a file like [`read_capped`](crate::disk::read_capped). Fails if `path` leads outside.
@@ -170,6 +186,10 @@ impl Boundary {
 fn is_marked(dir: &Path) -> bool {
     let name = dir.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
     dir.is_dir() && (name.starts_with(DATA_PREFIX) || dir.join(CACHE_TAG).exists())
+}
+
+fn is_state(path: &Path) -> bool {
+    path.file_name().is_some_and(|name| name.to_string_lossy().contains(".tfstate"))
 }
 
 fn lower_case(path: &Path) -> PathBuf {
@@ -235,6 +255,9 @@ mod tests {
         for (link, target) in [
             ("b/l1", "../a/.terraform/modules/p/x.tf"),
             ("b/l2", "../a/data/modules/p/x.tf"),
+            ("b/l9", "../a/.terraform/modules/p/../../.."),
+            ("b/l10", "../a/.terraform/modules/later"),
+            ("b/l11", "../terraform.tfstate"),
             ("b/l3", "../cache/x"),
             ("b/l7", "../other-cache/x"),
             ("b/l8", "../a/.terraform-dev/modules/p/x.tf"),

@@ -10,15 +10,9 @@ use crate::disk::{DiskError, Placement, system};
 
 /// Copies all files and directories below `from` to the empty directory `to`, except those whose
 /// names start with a dot. Preserves links and modes.
-pub fn copy_visible_tree(from: &Path, to: &Path) -> Result<(), DiskError> {
-    visit(from, to, &mut |source, target| {
-        fs::copy(source, target).map_err(DiskError::on("copy to", target))?;
-        Ok(())
-    })
-}
-
-/// Like [`copy_visible_tree`], but shares blocks where the file system supports it, otherwise uses
-/// hard links, otherwise copies. Returns the most expensive method that was needed.
+///
+/// Shares blocks where the file system supports it, otherwise uses hard links, otherwise copies.
+/// Returns the most expensive method that was needed.
 pub fn share_visible_tree(from: &Path, to: &Path) -> Result<Placement, DiskError> {
     let mut placement = Placement::Reflink;
     let mut open: Option<(PathBuf, DirPair)> = None;
@@ -97,7 +91,7 @@ mod tests {
         fs::set_permissions(from.join("d"), fs::Permissions::from_mode(0o700)).unwrap();
         symlink("d/x.sh", from.join("l")).unwrap();
         symlink("/nowhere", from.join("broken")).unwrap();
-        copy_visible_tree(&from, &to).unwrap();
+        share_visible_tree(&from, &to).unwrap();
         let shared = root.path().join("shared");
         fs::create_dir(&shared).unwrap();
         share_visible_tree(&from, &shared).unwrap();

@@ -92,7 +92,14 @@ pub(super) fn open(path: &RootedPath, lockers: Lockers) -> Result<File, DiskErro
     if lockers == Lockers::Owner {
         system::owners_alone(&mut options);
     }
-    options.open(path).map_err(DiskError::on("open the lock file", path))
+    let file = options.open(path).map_err(DiskError::on("open the lock file", path))?;
+    // Another program may have created the file, or changed its mode.
+    if lockers == Lockers::Owner
+        && let Err(error) = system::close_file(&file)
+    {
+        log::debug!("cannot set the mode of `{}`: {error}", path.display());
+    }
+    Ok(file)
 }
 
 /// `Some(true)` if locked, `Some(false)` if the file system does not support locks, `None` if
@@ -150,5 +157,17 @@ mod tests {
             drop(held);
             waiter.join().unwrap().unwrap();
         });
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_lock_file_that_others_can_read_becomes_private() {
+        use std::os::unix::fs::PermissionsExt;
+
+        let root = tempfile::tempdir().unwrap();
+        let path = RootedPath::new(root.path()).join("lock");
+        File::create(&path).unwrap().set_permissions(PermissionsExt::from_mode(0o644)).unwrap();
+        FileLock::try_exclusive(&path).unwrap();
+        assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o600);
     }
 }

@@ -11,7 +11,7 @@ use std::io;
 use std::ops::Deref;
 use std::path::{Component, Path, PathBuf};
 
-use crate::disk::{DiskError, system};
+use crate::disk::{DiskError, StickyBit, system};
 
 /// A symbolic link on the way to a file.
 #[derive(Debug, thiserror::Error)]
@@ -129,12 +129,15 @@ impl RootedPath {
     /// it.
     pub fn refuse_foreign_ways(&self) -> Result<(), DiskError> {
         let root = fs::canonicalize(&self.root).map_err(DiskError::on("access", &self.root))?;
-        if let Some(open) = root.ancestors().skip(1).find(|dir| system::is_open_to_all(dir)) {
+        let is_open = |dir: &Path| {
+            dir.metadata().map_or(true, |it| system::is_open_to_others(&it, StickyBit::Suffices))
+        };
+        if let Some(open) = root.ancestors().skip(1).find(|dir| is_open(dir)) {
             return Err(DiskError::on("trust", open)(exchangeable()));
         }
         for dir in [self.root.clone()].into_iter().chain(self.ways()?) {
             let metadata = fs::symlink_metadata(&dir).map_err(DiskError::on("access", &dir))?;
-            if system::is_anothers(&metadata) || system::is_open_to_all(&dir) {
+            if system::is_anothers(&metadata) || is_open(&dir) {
                 return Err(DiskError::on("trust", &dir)(exchangeable()));
             }
         }

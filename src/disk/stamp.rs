@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime, SystemTimeError, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
 
-use crate::disk::{DiskError, RootedPath, system};
+use crate::disk::{DiskError, RootedPath, StickyBit, system};
 
 /// How far files are dated back, so that later changes cannot fall into the same tick of a coarse
 /// clock.
@@ -18,9 +18,6 @@ const BACK: Duration = Duration::from_secs(10);
 /// File system clocks tick every few milliseconds. A file that changed just now could change again
 /// within the same tick and keep its stamp.
 const TICK: Duration = Duration::from_millis(20);
-
-/// The permission for all users to write.
-const WRITTEN_BY_ALL: u32 = 0o002;
 
 /// The size, times and number of a regular file. Files with the same stamp have the same content.
 /// On systems with `changed_ns`, this is true even if a program has set the other times.
@@ -117,7 +114,7 @@ pub fn refuse_foreign_below(dir: &Path) -> Result<(), DiskError> {
         if !metadata.is_dir() && !metadata.is_file() {
             return Err(not_regular());
         }
-        let is_open = system::identity(metadata).mode & WRITTEN_BY_ALL != 0;
+        let is_open = system::is_open_to_others(metadata, StickyBit::Ignored);
         if is_open || system::is_anothers(metadata) || system::has_other_names(metadata) {
             return Err(io::Error::other("others could change it"));
         }

@@ -288,6 +288,41 @@ pub(super) fn close_dir(_dir: &Path) -> io::Result<()> {
     Ok(())
 }
 
+/// Removes all permissions on an open file except those of its owner.
+#[cfg(unix)]
+pub(super) fn close_file(file: &std::fs::File) -> io::Result<()> {
+    use std::os::unix::fs::PermissionsExt;
+
+    const OWNER: u32 = 0o600;
+    let found = file.metadata()?;
+    if found.permissions().mode() & 0o777 == OWNER || has_other_names(&found) {
+        return Ok(());
+    }
+    file.set_permissions(std::fs::Permissions::from_mode(OWNER))
+}
+
+#[cfg(not(unix))]
+pub(super) fn close_file(_file: &std::fs::File) -> io::Result<()> {
+    Ok(())
+}
+
+/// Whether the mode lets other users write. A group with the owner's number is the owner's alone, as many
+/// systems set it up.
+#[cfg(unix)]
+pub(super) fn is_open_to_others(found: &std::fs::Metadata, sticky: StickyBit) -> bool {
+    use std::os::unix::fs::MetadataExt;
+
+    let others_write = if found.gid() == found.uid() { 0o002 } else { 0o022 };
+    let is_guarded = sticky == StickyBit::Suffices && found.mode() & 0o1000 != 0;
+    found.mode() & others_write != 0 && !is_guarded
+}
+
+/// Files in a user's profile inherit private access lists.
+#[cfg(not(unix))]
+pub(super) fn is_open_to_others(_found: &std::fs::Metadata, _sticky: StickyBit) -> bool {
+    false
+}
+
 /// Makes a new file accessible only to its owner.
 #[cfg(unix)]
 pub(super) fn owners_alone(options: &mut std::fs::OpenOptions) {

@@ -7,11 +7,11 @@ use jiff::Timestamp;
 
 use crate::address::{CallKey, ProviderAddr};
 use crate::config::RootModule;
-use crate::document::{LOCK_FILE_NAME, PackageId, Withheld};
+use crate::document::{PackageId, Withheld};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::modules::binding::read_module_lock;
 use crate::ops::modules::place::ModulesPlace;
-use crate::ops::roots::lock_file::read_lock_file;
+use crate::ops::roots::lock_file::read_locks;
 use crate::ops::{Action, ModuleOutcome, OpError, PackageOutcome, Summary};
 use crate::secret::masked_url;
 use crate::source::{FilesystemMirrorSource, LayoutUse, Source};
@@ -41,7 +41,7 @@ pub async fn list_root(root: &RootModule) -> Result<Vec<ListedPackage>, OpError>
 }
 
 async fn list_providers(root: &RootModule) -> Result<Vec<ListedPackage>, OpError> {
-    let locks = read_lock_file(&root.dir.join(LOCK_FILE_NAME), root.tool)?;
+    let locks = read_locks(root)?;
     let dir = root.data_dir.join("providers");
     let inventory =
         if dir.is_there()? { MirrorInventory::of(&dir)? } else { MirrorInventory::default() };
@@ -64,7 +64,7 @@ async fn list_providers(root: &RootModule) -> Result<Vec<ListedPackage>, OpError
 }
 
 fn list_modules(root: &RootModule) -> Result<Vec<ListedPackage>, OpError> {
-    let lock = read_module_lock(&root.dir)?.unwrap_or_default();
+    let lock = read_module_lock(root)?.unwrap_or_default();
     let manifest = ModulesPlace::of(root).read(root.tool)?;
     let is_local = |source: &str| source.is_empty() || source.starts_with('.');
     let mut installed = manifest.records;

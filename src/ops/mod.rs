@@ -11,6 +11,7 @@ mod explain;
 mod install;
 mod list;
 mod lock;
+mod lock_text;
 mod mirror;
 pub mod module_mirror;
 mod modules;

@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 
 use sha2::{Digest as _, Sha256};
 
-use crate::disk::ReadBuffer;
+use crate::disk::{ReadBuffer, real_path};
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::hash::{PackageHash, Sha256Digest};
 
@@ -77,7 +77,7 @@ pub fn h1_of_zip(path: &Path) -> Result<PackageHash, ArchiveError> {
 /// Computes the `h1:` hash of a directory (facts 4.4).
 pub fn h1_of_directory(path: &Path) -> Result<PackageHash, DirectoryHashError> {
     let read = |source| DirectoryHashError::Read { path: path.to_owned(), source };
-    let root = fs::canonicalize(path).map_err(read)?;
+    let root = real_path(path).map_err(read)?;
     let mut buffer = ReadBuffer::new(ReadBuffer::USUAL);
     let mut lines = Vec::new();
     for file in files_below(&root)? {
@@ -126,6 +126,9 @@ fn files_below(root: &Path) -> Result<Vec<PathBuf>, DirectoryHashError> {
             if entry.file_type().map_err(read)?.is_dir() {
                 directories.push((path, depth + 1));
             } else {
+                if path.is_symlink() {
+                    real_path(&path).map_err(read)?;
+                }
                 // Follows links, because the content of their targets is read, too.
                 let size = fs::metadata(&path).map_or(0, |found| found.len());
                 bytes = bytes.saturating_add(size);

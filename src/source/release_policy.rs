@@ -8,7 +8,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use jiff::Timestamp;
 
 use crate::address::{Hostname, ProviderAddr};
-use crate::document::{AgeLimit, PackageId, RefusedRelease, ReleaseRules};
+use crate::document::{AgeLimit, RefusedRelease, ReleaseRules};
+use crate::hash::{HashScheme, PackageHash};
+use crate::source::PackageMeta;
 use crate::version::Version;
 
 /// The rules for releases, and for which hosts their age could not be checked.
@@ -19,6 +21,8 @@ pub struct ReleasePolicy {
     refused: Mutex<BTreeSet<RefusedRelease>>,
     /// The versions that were old enough, and how old they had to be.
     passed: Mutex<BTreeMap<(ProviderAddr, Version), AgeLimit>>,
+    /// The digests of archives in lock files, by version. Only these packages may have any age.
+    locked: Mutex<BTreeMap<(ProviderAddr, Version), BTreeSet<PackageHash>>>,
 }
 
 impl ReleasePolicy {
@@ -33,6 +37,7 @@ impl ReleasePolicy {
             undated: Mutex::new(BTreeSet::new()),
             refused: Mutex::new(BTreeSet::new()),
             passed: Mutex::new(BTreeMap::new()),
+            locked: Mutex::new(BTreeMap::new()),
         }
     }
 
@@ -70,14 +75,25 @@ impl ReleasePolicy {
         refused
     }
 
-    /// Why a package is too new, although its version is not.
-    pub fn refusal_of_package(
-        &self,
-        id: &PackageId,
-        signed_at: Option<Timestamp>,
-    ) -> Option<Box<RefusedRelease>> {
-        let limit = *self.passed().get(&(id.addr.clone(), id.version.clone()))?;
-        let refusal = limit.refusal(signed_at?, Timestamp::now())?;
+    /// Notes the hashes that a lock file has for a version.
+    pub fn note_locked(&self, addr: &ProviderAddr, version: &Version, hashes: &[PackageHash]) {
+        let mut locked = self.locked.lock().unwrap_or_else(PoisonError::into_inner);
+        for hash in hashes.iter().filter(|hash| hash.scheme() == HashScheme::Zh) {
+            locked.entry((addr.clone(), version.clone())).or_default().insert(hash.clone());
+        }
+    }
+
+    /// Why a package is too new, although its version is old enough or locked.
+    pub fn refusal_of_package(&self, meta: &PackageMeta) -> Option<Box<RefusedRelease>> {
+        let id = &meta.id;
+        let release = (id.addr.clone(), id.version.clone());
+        let unless_locked = || {
+            let locked = self.locked.lock().unwrap_or_else(PoisonError::into_inner);
+            let is_locked = locked.get(&release)?.contains(&PackageHash::zh(meta.announced()?));
+            self.rules.age_of_provider(&id.addr, &id.version).filter(|_| !is_locked)
+        };
+        let limit = self.passed().get(&release).copied().or_else(unless_locked)?;
+        let refusal = limit.refusal(meta.signed_at()?, Timestamp::now())?;
         Some(RefusedRelease::new(&id.addr, &id.version, refusal))
     }
 

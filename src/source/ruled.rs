@@ -43,7 +43,7 @@ impl Source for RuledSource {
     ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
         async {
             let meta = self.source.package_meta(id).await?;
-            match self.policy.refusal_of_package(id, meta.signed_at()) {
+            match self.policy.refusal_of_package(&meta) {
                 Some(refused) => Err(SourceError::Refused(refused)),
                 None => Ok(meta),
             }

@@ -110,6 +110,12 @@ impl InstallStore {
         self.dir(id).is_dir()
     }
 
+    /// Whether the directory of `id` is missing, is a link or contains one.
+    pub fn has_links(&self, id: &PackageId) -> bool {
+        let dir = self.dir(id);
+        !dir.exists_without_links() || disk::stamps_below(&dir).is_err()
+    }
+
     /// The `h1:` of the installed directory; `None` if it does not exist. Its files are not read if
     /// `cache` remembers them.
     pub fn hash(

@@ -17,14 +17,14 @@
 //! - an install directory that is the plugin cache itself under another name: never linked to
 //!   itself.
 
-use std::fs;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use crate::address::Tool;
-use crate::disk::{self, RecordLock, RootedPath};
+use crate::disk::{self, DiskError, RecordLock, RootedPath};
 use crate::document::PackageId;
 use crate::hash::PackageHash;
-use crate::package::is_plugin_name;
+use crate::package::{h1_of_directory, is_plugin_name};
 use crate::store::installed_note::key_of_new;
 use crate::store::{InstallStore, InstalledPackage, PackageCache, StoreError};
 
@@ -110,9 +110,12 @@ impl PluginCache {
         self.entries.hash(id, cache)
     }
 
-    /// Whether package `id` in `store` is a link to its entry.
+    /// Whether package `id` in `store` is a link to its entry, which other users cannot exchange.
     pub fn is_linked_from(&self, id: &PackageId, store: &InstallStore) -> bool {
-        fs::read_link(store.dir(id)).is_ok_and(|target| target == *self.entries.dir(id))
+        let place = store.dir(id);
+        place.refuse_links().is_ok()
+            && fs::read_link(place).is_ok_and(|target| target == *self.entries.dir(id))
+            && self.is_named_by_user(id)
     }
 
     /// Whether the entry of package `id` contains a plugin. `terraform` and `tofu` ignore entries
@@ -171,21 +174,29 @@ impl PluginCache {
     }
 
     /// Creates a link to the entry of package `id` in `store`, or a copy if links are not possible.
-    /// Replaces what is there, unless it already is such a link.
-    pub fn link(&self, id: &PackageId, store: &InstallStore) -> Result<(), StoreError> {
+    /// Replaces what is there, unless it already is such a link. `h1` is the hash of the entry.
+    pub fn link(
+        &self,
+        id: &PackageId,
+        h1: &PackageHash,
+        store: &InstallStore,
+    ) -> Result<(), StoreError> {
         let (entry, place) = (self.entries.dir(id), store.dir(id));
         // A link that reaches the entry indirectly could point elsewhere later.
         let is_entry = !place.is_symlink() && is_same(&entry, &place);
-        if is_entry || self.is_linked_from(id, store) {
+        let private = entry.refuse_foreign_ways().and_then(|()| disk::refuse_foreign_below(&entry));
+        if is_entry || (private.is_ok() && self.is_linked_from(id, store)) {
             return Ok(());
         }
-        // Other users who may write to a directory above the entry could exchange it later.
-        let linked = entry.refuse_foreign_ways().and_then(|()| disk::link_dir(&entry, &place));
-        if let Err(error) = linked {
+        if let Err(error) = private.and_then(|()| disk::link_dir(&entry, &place)) {
             let cause = &error.source;
             log::info!("{error} ({cause}): copying {id} instead");
             let staged = store.staging(id)?;
             disk::copy_tree(&entry, staged.path())?;
+            if h1_of_directory(staged.path())? != *h1 {
+                let error = io::Error::other("it changed while it was copied");
+                return Err(DiskError::on("copy", &entry)(error).into());
+            }
             staged.persist(&place)?;
         }
         Ok(())

@@ -42,7 +42,7 @@ impl Totals {
     /// The summary of a run over several root modules, with `-v` after one for each.
     pub fn tree_lines(self, tree: &TreeSummary, verbosity: Verbosity) -> Lines {
         let line = |root: &RootOutcome| {
-            format!("{}: {}", root.name, joined(&self.parts(&[&root.summary])))
+            format!("`{}`: {}", root.name, joined(&self.parts(&[&root.summary])))
         };
         let roots = tree.roots.iter().filter(|_| verbosity >= Verbosity::Verbose);
         let mut lines: Lines = roots.map(line).collect();

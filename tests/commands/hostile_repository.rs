@@ -331,3 +331,92 @@ fn json_files_that_would_fill_the_memory_are_refused() {
         assert!(refused.stderr.contains(problem), "{refused}");
     }
 }
+
+#[test]
+fn a_lock_file_that_is_a_link_to_a_secret_is_not_quoted() {
+    for name in [".terraform.lock.hcl", ".provender.lock.hcl"] {
+        let scene = Scene::usual();
+        scene.cx.write(".git/HEAD", "");
+        scene.cx.write("main.tf", "");
+        let secret = scene.cx.write("../secret", "hunter2 = 1\n");
+        symlink(secret, scene.cx.work().join(name)).unwrap();
+        for command in ["install", "lock", "verify", "outdated", "list"] {
+            let outcome = scene.cx.run([command]);
+            assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
+            assert!(outcome.stderr.contains("outside `[TEMP]/place`"), "{command}: {outcome}");
+        }
+    }
+}
+
+#[test]
+fn configuration_that_may_differ_when_the_tools_run_fails_a_check() {
+    for (link, target) in [
+        ("x.tf", "/proc/self/cwd/decoy"),
+        ("x.tf", "missing"),
+        ("x.tf", ".terraform/modules/m/../../../decoy"),
+        ("terraform.tfstate", ".terraform/modules/m/later"),
+        ("tests", ".terraform/modules/m/later"),
+        ("prod", ".terraform/modules/m/later"),
+    ] {
+        let scene = scene();
+        for file in [".git/HEAD", "main.tf", "decoy", ".terraform/modules/m/main.tf"] {
+            scene.cx.write(file, "");
+        }
+        scene.install(["--locked", "--recursive"]).expect_code(0);
+        symlink(target, scene.cx.work().join(link)).unwrap();
+        assert_ne!(scene.install(["--locked", "--recursive"]).code, 0, "{link} -> {target}");
+    }
+    let scene = scene();
+    scene.cx.write(".terraform/modules/m/main.tf", "");
+    scene.cx.write("main.tf", call("x", "./.terraform/modules/m"));
+    let outcome = scene.install([]).expect_code(1);
+    assert!(outcome.stderr.contains("is part of an installed package"), "{outcome}");
+}
+
+#[test]
+fn a_link_in_place_of_an_installed_package_is_replaced() {
+    let scene = scene();
+    scene.root([("acme/net", "1.0.0")]);
+    scene.cx.write("calls.tf", call("m", &served(&scene, "/m.zip", "")));
+    scene.install([]).expect_code(0);
+    let provider = format!("providers/{HOST}/acme/net/1.0.0/{LINUX}");
+    for (package, decoy) in [("modules/m", "a"), (&provider, "b")] {
+        let (package, decoy) =
+            (scene.cx.work().join(".terraform").join(package), scene.cx.work().join(decoy));
+        fs::rename(&package, &decoy).unwrap();
+        symlink(decoy, &package).unwrap();
+        scene.install([]).expect_code(0);
+        assert!(!package.is_symlink());
+    }
+}
+
+#[test]
+fn a_module_without_its_hidden_files_is_not_the_locked_one() {
+    let scene = scene();
+    scene.registry.route("/m.zip", Reply::body(zip(&[file("main.tf", ""), file(".policy", "")])));
+    scene.cx.write("main.tf", call("m", &scene.registry.url("/m.zip")));
+    scene.run(["lock"]).expect_code(0);
+    scene.install([]).expect_code(0);
+    let hidden = scene.cx.work().join(".terraform/modules/m/.policy");
+    fs::remove_file(&hidden).unwrap();
+    scene.run(["verify"]).expect_code(10);
+    scene.install(["--locked"]).expect_code(0);
+    assert!(hidden.exists());
+}
+
+#[test]
+fn links_in_the_repository_are_not_followed_for_settings_that_name_them() {
+    let mut scene = scene();
+    scene.cx.write(".git/HEAD", "");
+    scene.root([("acme/net", "1.0.0")]);
+    scene.cx.write("calls.tf", far());
+    let secret = scene.cx.write("../victim/secret", "hunter2 = 1\n");
+    let (victim, link) = (secret.parent().unwrap(), scene.cx.work().join("link"));
+    symlink(victim, &link).unwrap();
+    scene.cx.env("TF_PLUGIN_CACHE_DIR", &link);
+    scene.cx.env("XDG_DATA_HOME", &link);
+    scene.install([]).expect_code(0);
+    assert_eq!(fs::read_dir(victim).unwrap().count(), 1);
+    let outcome = scene.install(["--config", "link/secret"]).expect_code(1);
+    assert!(!outcome.stderr.contains("hunter2"), "{outcome}");
+}

@@ -138,7 +138,7 @@ fn one_data_directory_may_serve_all() {
     scene.cx.write("data/modules/far/main.tf", "");
     recursive(&scene, []).expect_code(0);
     let outcome = recursive(&scene, ["-v"]).expect_code(0);
-    let expected = "a: kept 1 provider\nb/c: kept 2 providers\n";
+    let expected = "`a`: kept 1 provider\n`b/c`: kept 2 providers\n";
     assert!(outcome.stdout.starts_with(expected), "{outcome}");
     assert!(data.join("providers").join(HOST).is_dir());
 }
@@ -268,7 +268,7 @@ fn failure_of_one_root_module_alone_is_not_that_of_the_next() {
     );
     scene.cx.write("a/.terraform.lock.hcl", &locked);
     let outcome = recursive(&scene, ["--no-cache", "-v"]).expect_code(10);
-    assert!(outcome.stdout.contains("a: 1 failure\nb/c: installed 2"), "{outcome}");
+    assert!(outcome.stdout.contains("`a`: 1 failure\n`b/c`: installed 2"), "{outcome}");
     assert_eq!(scene.downloads("acme/net", "1.1.0"), 1, "{outcome}");
     assert_eq!(lock_file_in(&scene, "a"), Some(locked));
 }
@@ -476,7 +476,7 @@ fn warning_about_a_provider_is_given_once() {
 fn excluded_directories_are_skipped() {
     let scene = two_roots();
     let outcome = recursive(&scene, ["--exclude", "c", "-v"]).expect_code(0);
-    assert!(outcome.stdout.starts_with("a: installed 1 provider"), "{outcome}");
+    assert!(outcome.stdout.starts_with("`a`: installed 1 provider"), "{outcome}");
     assert!(!outcome.stdout.contains("b/c"), "{outcome}");
     scene.install(["--exclude", "c"]).expect_code(2);
     let outcome = recursive(&scene, ["--exclude", "d,c", "-v"]).expect_code(0);

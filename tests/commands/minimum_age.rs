@@ -315,3 +315,16 @@ fn modules_are_held_back_where_their_registry_has_dates() {
     }
     assert!(locked(&scene, "1.0.0"));
 }
+
+#[test]
+fn a_new_package_of_a_locked_version_is_held_back() {
+    let scene = scene("min_age = \"7d\"\n");
+    let other = "0".repeat(64);
+    let lock =
+        format!("provider \"{NET}\" {{\nversion = \"2.0.0\"\nhashes = [\"zh:{other}\"]\n}}\n");
+    scene.cx.write(".terraform.lock.hcl", lock);
+    for outcome in [scene.run(["lock"]), scene.mirror(["--root", "."])] {
+        assert_ne!(outcome.code, 0, "{outcome}");
+        assert!(timeless(&outcome).stderr.contains(HELD), "{outcome}");
+    }
+}

@@ -336,7 +336,7 @@ fn packages_are_fetched_once_for_all_root_modules() {
     }
     scene.root_in("c", [("acme/dns", "")]);
     let outcome = lock(&scene, &["--recursive", "-v"]).expect_code(0);
-    assert!(outcome.stdout.contains("a: locked 1 package (1.3 KiB) and 1 module\n"), "{outcome}");
+    assert!(outcome.stdout.contains("`a`: locked 1 package (1.3 KiB) and 1 module\n"), "{outcome}");
     assert_eq!(fetches(&scene), 1);
     let text = |dir: &str| fs::read_to_string(scene.cx.work().join(dir).join(LOCK)).ok();
     assert!(text("a").is_some() && text("a") == text("b"));

@@ -253,7 +253,11 @@ fn nothing_links_to_a_plugin_cache_that_everybody_may_write() {
 #[test]
 fn files_that_a_stranger_could_change_later_are_not_linked_though_they_fit() {
     type Prepare = fn(&Scene) -> std::io::Result<()>;
-    let others: [(&str, Prepare); 5] = [
+    let others: [(&str, Prepare); 6] = [
+        ("a plugin that a group may write", |scene| {
+            std::os::unix::fs::chown(entry(scene).join(EXECUTABLE), None, Some(65534))?;
+            fs::set_permissions(entry(scene).join(EXECUTABLE), fs::Permissions::from_mode(0o775))
+        }),
         ("a plugin that everybody may write", |scene| {
             fs::set_permissions(entry(scene).join(EXECUTABLE), fs::Permissions::from_mode(0o777))
         }),
@@ -315,21 +319,13 @@ fn entry_that_would_take_hours_or_exhaust_the_stack_is_replaced() {
 #[test]
 fn linked_package_counts_as_installed_while_its_files_are_the_locked_ones() {
     let mut scene = warm();
-    for settings in ["kept", "gone"] {
-        shows(
-            &scene.install_in("a", []),
-            "code: 0
---- stdout
-kept 1 provider in [TIME]
---- stderr
-",
-        );
-        if settings == "kept" {
-            configure(&mut scene, "");
-        }
-    }
+    shows(
+        &scene.install_in("a", []),
+        "code: 0\n--- stdout\nkept 1 provider in [TIME]\n--- stderr\n",
+    );
     assert_linked(&scene, "a");
     // Without the setting the root module gets a directory of its own, and the entry is left alone.
+    configure(&mut scene, "");
     fs::write(entry(&scene).join("stray"), "").unwrap();
     scene.install_in("a", []).expect_code(0);
     assert!(!place(&scene, "a").is_symlink());

@@ -128,6 +128,7 @@ fn walk(root: &Path, tool: Tool) -> Result<Tree, ScanError> {
             | ModuleProblem::TooMany(_)
             | ModuleProblem::TooLarge(_)
             | ModuleProblem::SameDirectory(_)
+            | ModuleProblem::Installed { .. }
             | ModuleProblem::NotInstalled
             | ModuleProblem::Link { .. } => panic!("{}", failure.problem),
         }

@@ -9,6 +9,7 @@ use url::Url;
 
 use super::page::escape;
 use crate::config::{Environment, home_dir};
+use crate::disk::{StickyBit, is_written_by_others};
 
 /// The argument for the browser. Dropping it deletes the file, which the browser has read by then.
 #[derive(Debug)]
@@ -50,7 +51,8 @@ fn readable_dir(environment: &Environment) -> PathBuf {
         return std::env::temp_dir();
     };
     let downloads = home.join("Downloads");
-    if downloads.is_dir() { downloads } else { home }
+    let is_shared = is_written_by_others(&downloads.join("."), StickyBit::Suffices).unwrap_or(true);
+    if is_shared { home } else { downloads }
 }
 
 #[cfg(all(test, unix))]

@@ -96,16 +96,16 @@ pub(super) fn with_suffix<'n>(name: &'n str, suffixes: &[&str]) -> Option<&'n st
 /// any name.
 type Named = (String, PathBuf);
 
-/// Regular files whose names are not ignored, sorted by name. Links are followed.
+/// Files and links whose names are not ignored, sorted by name. A broken link counts, because it may
+/// lead somewhere when the tools run.
 fn regular_files(directory: &Path) -> io::Result<Vec<Named>> {
     let mut names = Vec::new();
     for entry in std::fs::read_dir(directory)? {
         let entry = entry?;
         let path = PathBuf::from(entry.file_name());
         let name = path.to_string_lossy().into_owned();
-        let found = disk::follow_links(|| entry.path().metadata())?;
-        let is_file = found.is_ok_and(|metadata| metadata.is_file());
-        if is_file && !is_ignored(&name) {
+        let kind = entry.file_type()?;
+        if (kind.is_file() || kind.is_symlink()) && !is_ignored(&name) {
             names.push((name, path));
         }
     }
@@ -125,8 +125,12 @@ fn is_override(name: &str, suffixes: &[&str]) -> bool {
 /// Test files in the directory itself and in `tests`, but not deeper.
 fn test_files(directory: &Path, names: &[Named], tool: Tool) -> io::Result<Vec<FileName>> {
     const TESTS: &str = "tests";
-    let below = match regular_files(&directory.join(TESTS)) {
+    let tests = directory.join(TESTS);
+    let below = match disk::real_path(&tests).and_then(|tests| regular_files(&tests)) {
         Ok(names) => names,
+        Err(error) if tests.is_symlink() && !tests.is_file() => {
+            return Err(io::Error::other(format!("cannot follow the link `{TESTS}`: {error}")));
+        }
         Err(error)
             if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) =>
         {
@@ -248,9 +252,12 @@ mod tests {
     #[cfg(unix)]
     #[test]
     fn a_device_under_a_configuration_name_is_not_opened() {
+        use crate::config::scan::source_file::SourceFile;
+
         let directory = tempfile::tempdir().unwrap();
         std::os::unix::fs::symlink("/dev/zero", directory.path().join("zero.tf")).unwrap();
         let set = FileSet::list(directory.path(), Tool::Terraform, ModuleKind::Root).unwrap();
-        assert_eq!(set, FileSet::default());
+        let read = SourceFile::read(directory.path(), &set.primary[0], None);
+        assert!(read.is_err_and(|problem| problem.text.contains("pipe or device")));
     }
 }

@@ -59,6 +59,13 @@ impl ModuleHash {
 }
 
 impl ModuleLock {
+    /// Whether `installed` is the hash of an installed package of `locked`. Hidden files may only be missing
+    /// if another call has the same package.
+    pub fn accepts(&self, locked: &LockedModule, installed: &ModuleHash) -> bool {
+        let mut uses = self.calls.values().filter(|it| it.hash == locked.hash);
+        *installed == locked.hash || (locked.hash.is_of_copy(installed) && uses.nth(1).is_some())
+    }
+
     /// The locked modules below the call `key`, without the call itself.
     pub fn below(&self, key: &str) -> impl Iterator<Item = (&CallKey, &LockedModule)> {
         let prefix = format!("{key}.");

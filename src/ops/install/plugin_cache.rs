@@ -90,7 +90,7 @@ pub(in crate::ops) async fn place(
         let filled =
             lock.and_then(|lock| cache.fill(&id, &package, packages.as_ref()).map(|()| lock));
         match filled {
-            Ok(_lock) => cache.link(&id, &store).map(|()| None),
+            Ok(_lock) => cache.link(&id, package.h1(), &store).map(|()| None),
             Err(trouble) => package.place().map(|()| Some(trouble)),
         }
     })
@@ -153,7 +153,7 @@ impl Wanted {
         if !will_do {
             return Ok(None);
         }
-        cache.link(id, store)?;
+        cache.link(id, &h1, store)?;
         log::info!("linked {id} to the plugin cache");
         Ok(Some(Linked { h1, verdict }))
     }

@@ -108,11 +108,12 @@ impl<'a> Site<'a> {
         let plugins = self.account.root.plugin_cache.cloned();
         let locked = prior.hashes.clone();
         let hash = on_blocking_pool(move || {
-            let plugins =
-                plugins.filter(|it| !it.needs_voucher() && it.is_linked_from(&wanted, &store));
-            let is_of_user = plugins.is_some();
+            let plugins = plugins.filter(|it| it.is_linked_from(&wanted, &store));
+            let is_of_user = plugins.as_ref().is_some_and(|it| !it.needs_voucher());
             let hash = match plugins {
                 Some(plugins) => plugins.hash(&wanted, cache.as_ref()),
+                // Other links may lead elsewhere when the tools run.
+                None if store.has_links(&wanted) => None,
                 // An unreadable or broken directory is installed again, as if it were missing.
                 None => store.hash(&wanted, cache.as_ref()).unwrap_or(None),
             }?;

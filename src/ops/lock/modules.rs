@@ -110,7 +110,7 @@ impl<'l> ModuleLocker<'l> {
             return Ok(None);
         }
         let module = &root.module;
-        let old = read_module_lock(&module.dir)?;
+        let old = read_module_lock(module)?;
         let had_lock = old.is_some();
         let mut site = Site {
             locker: self,

@@ -86,6 +86,11 @@ async fn wanted_of_provider(
     reporter: &dyn Reporter,
 ) -> Wanted {
     let mut wanted = Wanted::default();
+    for wish in wishes {
+        if let Some(version) = &wish.previous {
+            source.policy().note_locked(addr, version, &wish.locked);
+        }
+    }
     let exact = |wish: &&Wish| matches!(wish.choice, Choice::Exactly(_));
     // Exact versions for given platforms need no list, so a second run makes no requests.
     let needs_list = *platforms == PlatformChoice::All || !wishes.iter().all(exact);

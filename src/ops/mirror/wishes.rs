@@ -10,7 +10,7 @@ use crate::address::{ProviderAddr, Tool};
 use crate::config::{ProviderRequest, RootModule, place_in_repository};
 use crate::document::{ProviderLock, Wants};
 use crate::hash::PackageHash;
-use crate::ops::roots::lock_file::{adopted, read_lock_file};
+use crate::ops::roots::lock_file::{adopted, read_lock_file, read_locks};
 use crate::ops::roots::requirements::root_requirements;
 use crate::ops::{Choice, OpError, Reporter, RootRequirements};
 use crate::store::{MirrorStore, WithheldVersions};
@@ -139,7 +139,7 @@ pub(in crate::ops) fn wishes_of_required(
     options: WishOptions,
     reporter: &dyn Reporter,
 ) -> Result<Vec<Wish>, OpError> {
-    let locks = read_lock_file(&required.lock_path, root.tool)?;
+    let locks = read_locks(root)?;
     let locks = adopted(locks, root.tool, reporter);
     let (mut wishes, by) = (Vec::new(), Some(place_in_repository(&root.dir)));
     for (addr, constraints) in required.requirements {
@@ -149,9 +149,10 @@ pub(in crate::ops) fn wishes_of_required(
             options == WishOptions::Default
                 && constraints.allows(&lock.version, Prereleases::ExactOnly)
         };
-        let (choice, locked) = match lock.filter(fits) {
-            Some(lock) => (Choice::Exactly(lock.version.clone()), lock.hashes.clone()),
-            None => (options.choice(), Vec::new()),
+        let locked = lock.map(|lock| lock.hashes.clone()).unwrap_or_default();
+        let choice = match lock.filter(fits) {
+            Some(lock) => Choice::Exactly(lock.version.clone()),
+            None => options.choice(),
         };
         wishes.push(Wish { addr, constraints, choice, previous, locked, by: by.clone() });
     }
@@ -178,7 +179,7 @@ pub fn wishes_of_lock_file(
     if !path.exists() {
         return Err(OpError::NoLockFile { path: path.to_owned() });
     }
-    let locks = read_lock_file(path, tool)?;
+    let locks = read_lock_file(path, None, tool)?;
     let wish = |(locked, lock): (&ProviderAddr, &Arc<ProviderLock>)| {
         let addr = match hosts {
             LockedHosts::AsLocked => None,
@@ -188,7 +189,7 @@ pub fn wishes_of_lock_file(
         Wish {
             constraints: VersionConstraints::default(),
             choice: Choice::Exactly(lock.version.clone()),
-            previous: None,
+            previous: Some(lock.version.clone()),
             // The other registry has different packages.
             locked: if addr == *locked { lock.hashes.clone() } else { Vec::new() },
             by: Some(place_in_repository(path)),

@@ -4,21 +4,28 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use crate::address::{CallKey, ModuleSource, RemoteModule, Tool, query_pairs};
-use crate::config::OpenCall;
-use crate::disk;
-use crate::document::{LockedModule, MAX_HCL_BYTES, MODULE_LOCK_NAME, ModuleLock, PackageIdentity};
+use crate::config::{OpenCall, RootModule};
+use crate::disk::Boundary;
+use crate::document::{LockedModule, MODULE_LOCK_NAME, ModuleLock, PackageIdentity};
+use crate::ops::lock_text::lock_text;
 use crate::ops::{LockMode, ModuleInstallError, ModuleLockGap, OpError, Reporter};
 use crate::package::FormatChoice;
 use crate::version::ModuleVersion;
 
-/// Reads the module lock of the root module in `dir`; `None` if there is none. Blocks.
-pub(in crate::ops) fn read_module_lock(dir: &Path) -> Result<Option<ModuleLock>, OpError> {
+/// Reads the module lock of a root module; `None` if there is none. Blocks.
+pub(in crate::ops) fn read_module_lock(root: &RootModule) -> Result<Option<ModuleLock>, OpError> {
+    module_lock_in(&root.dir, Some(&root.repository))
+}
+
+pub(in crate::ops) fn module_lock_in(
+    dir: &Path,
+    within: Option<&Boundary>,
+) -> Result<Option<ModuleLock>, OpError> {
     let path = dir.join(MODULE_LOCK_NAME);
-    if !path.exists() {
+    let Some(text) = lock_text(&path, within)? else {
         return Ok(None);
-    }
-    let bytes = disk::read_capped(&path, MAX_HCL_BYTES)?;
-    let lock = ModuleLock::parse(&String::from_utf8_lossy(&bytes));
+    };
+    let lock = ModuleLock::parse(&text);
     let lock = lock.map_err(|source| OpError::ModuleLock { path, source })?;
     Ok(Some(lock))
 }
@@ -64,7 +71,7 @@ pub(in crate::ops) fn gap(lock: &ModuleLock, call: &OpenCall) -> Option<ModuleLo
 
 /// A module lock, and how strictly it applies.
 pub(in crate::ops) struct ModuleBinding {
-    lock: Option<ModuleLock>,
+    pub(super) lock: Option<ModuleLock>,
     mode: LockMode,
     /// All calls seen so far, and those among them that are not locked.
     met: BTreeSet<CallKey>,
@@ -72,9 +79,9 @@ pub(in crate::ops) struct ModuleBinding {
 }
 
 impl ModuleBinding {
-    pub(in crate::ops) fn read(dir: &Path, mode: LockMode) -> Result<Self, OpError> {
+    pub(in crate::ops) fn read(root: &RootModule, mode: LockMode) -> Result<Self, OpError> {
         Ok(Self {
-            lock: read_module_lock(dir)?,
+            lock: read_module_lock(root)?,
             mode,
             met: BTreeSet::new(),
             unlocked: BTreeMap::new(),

@@ -100,7 +100,7 @@ impl<'i> ModuleInstaller<'i> {
             place,
             walk,
             manifest,
-            binding: ModuleBinding::read(&root.dir, lock_mode)?,
+            binding: ModuleBinding::read(root, lock_mode)?,
             before: BTreeMap::new(),
             outcomes: Vec::new(),
         };
@@ -207,7 +207,7 @@ impl Site<'_, '_> {
         {
             return Installed::Other;
         }
-        let Some(locked) = self.binding.locked(call) else {
+        let (Some(lock), Some(locked)) = (&self.binding.lock, self.binding.locked(call)) else {
             let package = place.own_package(key, &record.dir);
             let may_be = place.may_be(key, &record.dir, &call.source);
             return if may_be { Installed::Right(record, package) } else { Installed::Other };
@@ -216,15 +216,15 @@ impl Site<'_, '_> {
             return Installed::Other;
         }
         if let Some(package) = place.package_of(key, &record.dir, &locked.directory) {
-            return match check_installed_files(package.clone(), locked).await {
+            return match check_installed_files(package.clone(), lock, locked).await {
                 Ok(()) => Installed::Right(record, Some(package)),
                 Err(error) => Installed::Damaged(error),
             };
         }
         // Perhaps only the record is wrong.
         let (own, dir) = (PathBuf::from(place.dir_of(key)), place.name_of(key, &locked.directory));
-        let is_there = place.is_dir(&dir, &record.source);
-        match check_installed_files(own.clone(), locked).await {
+        let is_there = place.is_dir(key, &dir, &record.source);
+        match check_installed_files(own.clone(), lock, locked).await {
             Ok(()) if is_there => Installed::Right(ModuleRecord { dir, ..record }, Some(own)),
             Ok(()) | Err(_) => Installed::Other,
         }

@@ -10,7 +10,7 @@ use std::fmt;
 use std::path::PathBuf;
 
 use crate::address::PackageDir;
-use crate::document::{LockedModule, ModuleHash, PackageIdentity};
+use crate::document::{LockedModule, ModuleHash, ModuleLock, PackageIdentity};
 use crate::hash::Sha256Digest;
 use crate::ops::ModuleInstallError;
 use crate::ops::blocking::on_blocking_pool;
@@ -49,10 +49,7 @@ impl ModuleMismatch {
         identity: Option<&PackageIdentity>,
         hash: &ModuleHash,
     ) -> Option<Self> {
-        let is_same = match identity {
-            Some(identity) => *identity == locked.identity && *hash == locked.hash,
-            None => locked.hash.is_of_copy(hash),
-        };
+        let is_same = identity.is_none_or(|it| *it == locked.identity) && *hash == locked.hash;
         let mismatch = || Self {
             locked: locked.clone(),
             identity: identity.cloned(),
@@ -123,10 +120,11 @@ pub(in crate::ops) async fn check_package(
 /// lack hidden files.
 pub(in crate::ops) async fn check_installed_files(
     dir: PathBuf,
+    lock: &ModuleLock,
     locked: &LockedModule,
 ) -> Result<(), ModuleInstallError> {
     let hash = on_blocking_pool(move || hash_of_module(&dir)).await?;
-    match ModuleMismatch::find(locked, None, &hash) {
+    match ModuleMismatch::find(locked, None, &hash).filter(|_| !lock.accepts(locked, &hash)) {
         None => Ok(()),
         Some(mismatch) => Err(ModuleInstallError::LockMismatch(Box::new(mismatch))),
     }

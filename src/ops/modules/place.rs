@@ -23,8 +23,7 @@ pub(in crate::ops) struct ModulesPlace {
     dir: RootedPath,
     /// Its name in the manifest: relative to the root module, or absolute.
     name: String,
-    /// Modules have to be inside one of these.
-    boundaries: [Boundary; 2],
+    repository: Boundary,
     tool: Tool,
     /// The directory of this user's lock files.
     locks: Option<PathBuf>,
@@ -38,7 +37,7 @@ impl ModulesPlace {
             name: clean_path(&name.to_string_lossy().replace('\\', "/")),
             root: root.dir.clone(),
             tool: root.tool,
-            boundaries: [root.repository.clone(), Boundary::of(root.data_dir.root())],
+            repository: root.repository.clone(),
             dir,
             locks: root.locks_dir.clone(),
         }
@@ -103,7 +102,7 @@ impl ModulesPlace {
         } else {
             dir.strip_suffix(subdir.as_str())?.strip_suffix('/')?
         };
-        Some(self.root.join(package))
+        self.repository.resolve(&self.root.join(package)).ok()
     }
 
     /// Whether `dir`, a directory in the manifest, can belong to a call that is not locked. In the
@@ -136,14 +135,26 @@ impl ModulesPlace {
     /// Whether the manifest's directory for a module from `source` exists. The manifest may be
     /// hostile, so outside the repository and the data directory only the directory that the source
     /// itself names is accepted.
-    pub(in crate::ops) fn is_dir(&self, dir: &str, source: &str) -> bool {
-        let dir = self.root.join(dir);
-        let is_below = |boundary: &Boundary| boundary.resolve(&dir).is_ok();
-        let is_named = || {
-            let named = local_directory(source, self.tool);
-            named.is_some_and(|named| is_below(&Boundary::of(&named)))
+    ///
+    /// Only the call's own package may be where `install` puts packages, and only a directory on this disk
+    /// may be linked there.
+    pub(in crate::ops) fn is_dir(&self, key: &CallKey, dir: &str, source: &str) -> bool {
+        let (path, package) = (self.root.join(dir), self.dir_of(key));
+        let is_below = |top: &Path| Boundary::of(top).resolve(&path).is_ok();
+        let is_in_repository = || {
+            let real = self.repository.resolve(&path);
+            let way = Boundary::of(&self.root).dir().join(dir);
+            real.is_ok_and(|real| [real, way].iter().all(|it| !self.repository.is_replaceable(it)))
         };
-        dir.is_dir() && (self.boundaries.iter().any(is_below) || is_named())
+        path.is_dir()
+            && ((package.exists_without_links() && self.is_own(key, dir) && is_below(&package))
+                || (!self.is_own(key, dir) && is_in_repository())
+                || local_directory(source, self.tool).is_some_and(|named| is_below(&named)))
+    }
+
+    /// Whether a directory in the manifest exists, wherever it is.
+    pub(in crate::ops) fn exists(&self, dir: &str) -> bool {
+        self.root.join(dir).is_dir()
     }
 
     /// The record of a call in the manifest, if it matches the call and its directory exists.
@@ -154,12 +165,12 @@ impl ModulesPlace {
     ) -> Option<&'m ModuleRecord> {
         let record = manifest.records.get(&call.key)?;
         let is_served = record.serves(&call.source, call.constraints.as_ref());
-        (is_served && self.is_dir(&record.dir, &record.source)).then_some(record)
+        (is_served && self.is_dir(&call.key, &record.dir, &record.source)).then_some(record)
     }
 
     /// Whether two directories in the manifest are the same after following links.
     pub(in crate::ops) fn is_same_dir(&self, one: &str, other: &str) -> bool {
-        let real = |dir: &str| self.root.join(dir).canonicalize();
+        let real = |dir: &str| disk::real_path(&self.root.join(dir));
         one == other || matches!((real(one), real(other)), (Ok(one), Ok(other)) if one == other)
     }
 

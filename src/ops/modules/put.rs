@@ -37,7 +37,8 @@ pub(in crate::ops) async fn put(
 }
 
 /// Copies an installed package. Copies in the same modules directory can share their files; a copy
-/// in another one is independent. If the package is a link to a local directory, which may be a
+/// in another one is independent,
+/// and has the hidden files, because it is the first use there. If the package is a link to a local directory, which may be a
 /// whole disk, only the link is copied.
 pub(in crate::ops) async fn copy(
     from: PathBuf,
@@ -53,7 +54,7 @@ pub(in crate::ops) async fn copy(
         let way = if from.parent() == target.parent() {
             disk::share_visible_tree(&from, &content)?
         } else {
-            disk::copy_visible_tree(&from, &content)?;
+            disk::copy_whole_tree(&from, &content)?;
             Placement::Copy
         };
         log::debug!("placed `{}` by {way}", target.display());

@@ -10,12 +10,12 @@ use futures_util::stream;
 use jiff::Timestamp;
 
 use crate::address::{ModuleAddr, ProviderAddr, Tool};
-use crate::document::{LOCK_FILE_NAME, VersionsAnswer};
+use crate::document::VersionsAnswer;
 use crate::failure::{ExitCode, Failure};
 use crate::ops::modules::binding::read_module_lock;
 use crate::ops::outdated::modules::{Asker, ModuleQuestion};
 use crate::ops::packages::selection::{Candidates, Chosen};
-use crate::ops::roots::lock_file::{adopted, read_lock_file};
+use crate::ops::roots::lock_file::{adopted, read_locks};
 use crate::ops::roots::requirements::requirements_and_calls;
 use crate::ops::versions::tell_oddities;
 use crate::ops::{OpError, OutdatedModule, Reporter, SourcedRoot};
@@ -219,7 +219,7 @@ impl<'s> Questions<'s> {
             let new = || Question { addr, source: root.source, askers: Vec::new() };
             question.or_insert_with(new).askers.push(required);
         }
-        let lock = read_module_lock(&root.module.dir)?.unwrap_or_default();
+        let lock = read_module_lock(&root.module)?.unwrap_or_default();
         let asker = |called| Asker::of(called, &lock, root.name.as_ref());
         for (addr, asker) in called.into_iter().filter_map(asker) {
             let question = self.modules.entry((tool, addr.clone()));
@@ -262,8 +262,7 @@ fn required(
     reporter: &dyn Reporter,
 ) -> Result<RequiredOf, OpError> {
     let module = &root.module;
-    let path = module.dir.join(LOCK_FILE_NAME);
-    let locks = read_lock_file(&path, module.tool)?;
+    let locks = read_locks(module)?;
     let locks = adopted(locks, module.tool, reporter);
     let required = requirements.into_iter().map(|(addr, constraints)| {
         let locked = locks.providers.get(&addr).map(|lock| lock.version.clone());

@@ -12,7 +12,7 @@ use crate::address::{ProviderAddr, Tool};
 use crate::document::{LOCK_FILE_NAME, Locks, PackageId, ProviderLock};
 use crate::hash::{HashScheme, PackageHash};
 use crate::ops::error::for_all_roots;
-use crate::ops::roots::lock_file::{adopted, read_lock_file};
+use crate::ops::roots::lock_file::{adopted, read_locks};
 use crate::ops::roots::selection::{Question, locked_version, select_versions};
 use crate::ops::{
     Action, LockedVersions, ModuleOutcome, OpError, PackageOutcome, Reporter, RootRequirements,
@@ -97,8 +97,11 @@ impl<'r> RootAccount<'r> {
             required.is_complete = false;
         }
         let tool = root.module.tool;
-        let on_disk = read_lock_file(&required.lock_path, tool)?;
+        let on_disk = read_locks(&root.module)?;
         let old = adopted(on_disk.clone(), tool, terms.reporter);
+        for (addr, lock) in &old.providers {
+            root.source.policy().note_locked(addr, &lock.version, &lock.hashes);
+        }
         let lacks_modules = modules.exit_code().is_some();
         let results = Results {
             summary: of_root(modules, terms.verb, root.name.as_deref()),
@@ -237,7 +240,7 @@ impl<'r> RootAccount<'r> {
 
     /// The hashes that another process has added to the lock file, e.g. for other platforms.
     fn locked_meanwhile(&self) -> BTreeMap<ProviderAddr, Arc<ProviderLock>> {
-        let now = read_lock_file(&self.required.lock_path, self.tool()).unwrap_or_else(|error| {
+        let now = read_locks(&self.root.module).unwrap_or_else(|error| {
             log::info!("cannot read the lock file again: {error}");
             Locks::default()
         });

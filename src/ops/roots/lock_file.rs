@@ -3,19 +3,28 @@
 use std::path::Path;
 
 use crate::address::Tool;
-use crate::disk::{self, DiskError, RootedPath};
+use crate::config::RootModule;
+use crate::disk::{self, Boundary, DiskError, RootedPath};
 use crate::document::lock_file::OtherBlocks;
-use crate::document::{HclFileError, Locks, MAX_HCL_BYTES};
+use crate::document::{HclFileError, LOCK_FILE_NAME, Locks};
+use crate::ops::lock_text::lock_text;
 use crate::ops::{Effect, OpError, Reporter};
 
-/// Reads a lock file. A missing file means no locks.
-pub(in crate::ops) fn read_lock_file(path: &Path, tool: Tool) -> Result<Locks, OpError> {
-    if !path.exists() {
+/// Reads the lock file of a root module. A missing file means no locks.
+pub(in crate::ops) fn read_locks(root: &RootModule) -> Result<Locks, OpError> {
+    read_lock_file(&root.dir.join(LOCK_FILE_NAME), Some(&root.repository), root.tool)
+}
+
+pub(in crate::ops) fn read_lock_file(
+    path: &Path,
+    within: Option<&Boundary>,
+    tool: Tool,
+) -> Result<Locks, OpError> {
+    let Some(text) = lock_text(path, within)? else {
         return Ok(Locks::default());
-    }
-    let bytes = disk::read_capped(path, MAX_HCL_BYTES)?;
+    };
     let fault = |source: HclFileError| OpError::Lock { path: path.to_owned(), source };
-    let locks = Locks::parse(&String::from_utf8_lossy(&bytes), tool).map_err(fault)?;
+    let locks = Locks::parse(&text, tool).map_err(fault)?;
     if locks.other_blocks != OtherBlocks::default() {
         log::info!("{}: skipped unknown blocks", path.display());
     }

@@ -74,6 +74,11 @@ pub fn requires_providers(root: &RootModule) -> Result<bool, OpError> {
     Ok(!required.requirements.is_empty())
 }
 
+/// The hosts of the registries that the user's own modules need.
+pub(in crate::ops) fn own_hosts(root: &RootModule) -> Result<BTreeSet<Hostname>, OpError> {
+    Ok(InstalledTree::walk(root)?.walk.own_hosts().into_iter().cloned().collect())
+}
+
 /// Like [`configuration_requirements`], and returns the calls of modules that are not local.
 pub(in crate::ops) fn requirements_and_calls(
     root: &RootModule,
@@ -107,7 +112,7 @@ impl InstalledTree {
         let mut calls = Vec::new();
         walk.run(|call| {
             let record = manifest.records.get(&call.key);
-            let record = record.filter(|it| place.is_dir(&it.dir, &it.source));
+            let record = record.filter(|it| place.is_dir(&call.key, &it.dir, &it.source));
             let record = record.filter(|it| it.source == call.source.to_string());
             calls.push(CalledModule {
                 call: call.clone(),

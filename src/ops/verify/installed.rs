@@ -211,8 +211,11 @@ fn grouped(checks: Vec<Check>) -> BTreeMap<PathBuf, Vec<Check>> {
     let mut groups: BTreeMap<PathBuf, Vec<Check>> = BTreeMap::new();
     let mut seen: Vec<(BTreeMap<String, FileStamp>, PathBuf)> = Vec::new();
     for check in checks {
-        let real = check.dir.canonicalize().unwrap_or_else(|_| check.dir.clone());
-        let key = if groups.contains_key(&real) { real } else { same_files(&mut seen, real) };
+        let key = match disk::real_path(&check.dir) {
+            Ok(real) if groups.contains_key(&real) => real,
+            Ok(real) => same_files(&mut seen, real),
+            Err(_) => check.dir.clone(),
+        };
         groups.entry(key).or_default().push(check);
     }
     groups

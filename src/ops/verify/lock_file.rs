@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use crate::address::{Platform, Tool};
+use crate::config::RootModule;
+use crate::disk::Boundary;
 use crate::document::{HclProblem, Locks, PackageId, ProviderLock};
 use crate::hash::PackageHash;
 use crate::ops::roots::lock_file::read_lock_file;
@@ -16,6 +18,14 @@ pub struct LockSite {
     pub name: Option<String>,
     pub path: PathBuf,
     pub tool: Tool,
+    /// `None` if the user named the file.
+    pub root: Option<RootModule>,
+}
+
+impl LockSite {
+    pub(in crate::ops) fn within(&self) -> Option<&Boundary> {
+        self.root.as_ref().map(|root| &root.repository)
+    }
 }
 
 /// A lock file, and the problems in its text.
@@ -32,7 +42,7 @@ impl LockUnderTest {
         if !site.path.exists() {
             return Err(OpError::NoLockFile { path: site.path.clone() });
         }
-        let (locks, findings) = match read_lock_file(&site.path, site.tool) {
+        let (locks, findings) = match read_lock_file(&site.path, site.within(), site.tool) {
             Ok(locks) => {
                 let findings = suspicions(&locks, &site.path);
                 (Some(locks), findings)

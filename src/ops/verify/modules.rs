@@ -45,7 +45,7 @@ pub(in crate::ops) async fn verify_modules(
     jobs: usize,
 ) -> VerifiedModules {
     let mut verified = VerifiedModules::default();
-    match read_module_lock(&root.dir) {
+    match read_module_lock(root) {
         Ok(None) => {}
         Ok(Some(lock)) => {
             if let Err(error) = verified.compare(root, &lock, jobs).await {
@@ -72,6 +72,7 @@ impl VerifiedModules {
         let manifest = place.read(root.tool)?;
         let checks = lock.calls.iter().map(|(key, locked)| Check {
             key,
+            lock,
             locked,
             record: manifest.records.get(key),
             place: &place,
@@ -115,6 +116,7 @@ impl VerifiedModules {
 /// A locked call, and its record in the manifest.
 struct Check<'c> {
     key: &'c CallKey,
+    lock: &'c ModuleLock,
     locked: &'c LockedModule,
     record: Option<&'c ModuleRecord>,
     place: &'c ModulesPlace,
@@ -129,7 +131,7 @@ impl Check<'_> {
             let explanation = "the module lock has it, but it is not installed";
             return Ok(Some(finding.because(explanation)));
         };
-        if !self.place.is_dir(&record.dir, &record.source) {
+        if !self.place.exists(&record.dir) {
             let finding = self.finding(FindingKind::Missing).at(&own);
             let explanation = "it is recorded as installed, but its directory does not exist";
             return Ok(Some(finding.because(explanation)));
@@ -151,7 +153,10 @@ impl Check<'_> {
 
     async fn compare_files(&self, record: &ModuleRecord) -> Result<Option<Finding>, OpError> {
         let directory = &self.locked.directory;
-        let Some(package) = self.place.package_of(self.key, &record.dir, directory) else {
+        let package = self.place.package_of(self.key, &record.dir, directory);
+        let Some(package) =
+            package.filter(|_| self.place.is_dir(self.key, &record.dir, &record.source))
+        else {
             let finding = self.finding(FindingKind::Mismatch);
             let finding = finding.at(&self.place.dir_of(self.key)).got(&record.dir);
             let finding = finding.expected(&self.place.name_of(self.key, directory));
@@ -161,7 +166,7 @@ impl Check<'_> {
         let hash = on_blocking_pool(move || hash_of_module(&files)).await;
         let finding = |kind| self.finding(kind).at(&package);
         match hash {
-            Ok(hash) if self.locked.hash.is_of_copy(&hash) => Ok(None),
+            Ok(hash) if self.lock.accepts(self.locked, &hash) => Ok(None),
             Ok(hash) => {
                 let (got, expected) = hash.against(&self.locked.hash);
                 let finding = finding(FindingKind::Mismatch);

@@ -9,7 +9,9 @@ use futures_util::stream;
 use crate::document::{PackageId, ProviderLock, Published};
 use crate::failure::{ExitCode, Failure, with_causes};
 use crate::hash::{HashScheme, PackageHash};
+use crate::http::AccessRules;
 use crate::ops::results::verification::Known;
+use crate::ops::roots::requirements::own_hosts;
 use crate::ops::verify::lock_file::{LockUnderTest, comparable, listed};
 use crate::ops::verify::locks_read::{LocksOf, ReadLocks};
 use crate::ops::verify::mirror::lock_files::{Account, kind_of};
@@ -27,6 +29,9 @@ pub async fn verify_published(
     request: &VerifyLocksRequest,
 ) -> Verification {
     let read = ReadLocks::of(request);
+    for lock in &read.locks {
+        note_registries(lock, fetcher.http.rules());
+    }
     let wanted = read.wanted(&request.platforms);
     let asked = stream::iter(wanted)
         .map(|(id, locks)| async move { (ask(source, &id).await, id, locks) })
@@ -46,6 +51,20 @@ pub async fn verify_published(
     let mut failures = read.failures;
     failures.extend(account.failures);
     Verification::of(account.looked_at, findings, failures)
+}
+
+/// The lock file of a root module also has the registries that only modules of others need.
+fn note_registries(lock: &LockUnderTest, rules: &AccessRules) {
+    let (Some(root), Some(locks)) = (&lock.site.root, &lock.locks) else {
+        return;
+    };
+    for addr in locks.providers.keys() {
+        rules.note_registry_of_others(&addr.hostname().url("/"));
+    }
+    match own_hosts(root) {
+        Ok(hosts) => hosts.iter().for_each(|host| rules.note_own(&host.url("/"))),
+        Err(error) => log::info!("cannot find your own registries: {}", with_causes(&error)),
+    }
 }
 
 /// The metadata of a published package; `None` if its version is not listed. Some registries keep
@@ -181,4 +200,32 @@ fn compared(id: &PackageId, published: &Published, lock: &ProviderLock) -> Vec<F
         }));
     }
     findings
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::address::Tool;
+    use crate::config::{Environment, RootModule, ToolChoice};
+    use crate::http::SpecifiedBy;
+    use crate::ops::LockSite;
+
+    #[test]
+    fn a_registry_that_only_the_lock_file_names_is_not_the_users() {
+        let (dir, tool) = (tempfile::tempdir().unwrap(), Tool::Terraform);
+        let own = "terraform {\nrequired_providers {\nb = { source = \"own.corp/a/b\" }\n}\n}\n";
+        std::fs::write(dir.path().join("main.tf"), own).unwrap();
+        let hosts = [("other.corp", SpecifiedBy::Others), ("own.corp", SpecifiedBy::User)];
+        let locks =
+            hosts.map(|(it, _)| format!("provider \"{it}/a/b\" {{\nversion = \"1.0.0\"\n}}\n"));
+        let path = dir.path().join("lock");
+        std::fs::write(&path, locks.concat()).unwrap();
+        let root = RootModule::new(dir.path(), &Environment::default(), ToolChoice::named(tool));
+        let site = LockSite { name: None, path, tool, root: Some(root) };
+        let rules = AccessRules::default();
+        note_registries(&LockUnderTest::read(&site).unwrap(), &rules);
+        for (host, by) in hosts {
+            assert_eq!(rules.namer_of_registry(&format!("https://{host}").parse().unwrap()), by);
+        }
+    }
 }

@@ -23,7 +23,7 @@ use std::path::Path;
 
 use sha2::{Digest as _, Sha256};
 
-use crate::disk::ReadBuffer;
+use crate::disk::{ReadBuffer, real_path};
 use crate::document::ModuleHash;
 use crate::hash::Sha256Digest;
 
@@ -54,7 +54,7 @@ impl fmt::Display for Content {
 /// Computes the hashes of the module package in the directory `path`, which may be a link. Blocks,
 /// and reads all files.
 pub fn hash_of_module(path: &Path) -> Result<ModuleHash, DirectoryHashError> {
-    let root = fs::canonicalize(path).map_err(unreadable(path))?;
+    let root = real_path(path).map_err(unreadable(path))?;
     let mut buffer = ReadBuffer::new(ReadBuffer::USUAL);
     let (mut visible, mut all) = (Vec::new(), Vec::new());
     for ModuleFile { path, kind, is_hidden } in files_below(&root)? {
@@ -99,7 +99,7 @@ fn unreadable(path: &Path) -> impl Fn(std::io::Error) -> DirectoryHashError {
 #[cfg(unix)]
 mod tests {
     use super::*;
-    use crate::disk::copy_visible_tree;
+    use crate::disk::share_visible_tree;
     use crate::package::h1_of_directory;
     use std::os::unix::fs::symlink;
 
@@ -149,7 +149,7 @@ mod tests {
         symlink("d/x.sh", first.path().join("l")).unwrap();
         symlink("/nowhere", first.path().join("broken")).unwrap();
         let second = tempfile::tempdir().unwrap();
-        copy_visible_tree(first.path(), second.path()).unwrap();
+        share_visible_tree(first.path(), second.path()).unwrap();
         assert!(hash(&first).is_of_copy(&hash(&second)));
     }
 

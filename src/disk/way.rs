@@ -1,0 +1,120 @@
+//! Follows links, and notes what the result depends on.
+//!
+//! A check is only of use if the tools find the same file later. Attacks and answers:
+//! - *A link through `/proc/self/cwd`*, which leads each process to another place: refused.
+//! - *A link through a directory that `install` replaces*: callers judge the [`Way::turns`].
+//! - *Links that take seconds to follow*: the number of steps is limited.
+
+use std::io;
+use std::path::{Component, Path, PathBuf};
+
+use crate::disk::follow_links;
+use crate::disk::system::resolved;
+
+/// How many names the links on one way may have together.
+const MOST_STEPS: usize = 1000;
+
+/// Where a path leads. Parts that do not exist are taken as they are written.
+#[derive(Debug, Default)]
+pub struct Way {
+    pub target: PathBuf,
+    /// What links lead through before they reach the target: other links, and directories that `..`
+    /// leaves again.
+    pub turns: Vec<PathBuf>,
+}
+
+impl Way {
+    pub fn of(path: &Path) -> io::Result<Self> {
+        let path = std::path::absolute(path)?;
+        follow_links(|| match resolved(&path) {
+            Ok(target) if target == path => Ok(Self { target, turns: Vec::new() }),
+            Ok(_) | Err(_) => Self::step_by_step(&path),
+        })?
+    }
+
+    fn step_by_step(path: &Path) -> io::Result<Self> {
+        let (mut way, mut steps) = (Self::default(), 0);
+        for part in path.components() {
+            let mut rest = way.step(part.as_ref())?;
+            while let Some(part) = rest.pop() {
+                steps += 1;
+                if steps > MOST_STEPS {
+                    return Err(io::Error::other("its links form a loop, or are too long"));
+                }
+                if is_parent(&part) {
+                    way.turns.push(way.target.clone());
+                }
+                let linked = way.step(&part)?;
+                if !linked.is_empty() {
+                    way.turns.push(way.target.join(part));
+                }
+                rest.extend(linked);
+            }
+        }
+        // The system's own spelling.
+        Ok(Self { target: resolved(&way.target).unwrap_or(way.target), ..way })
+    }
+
+    /// Goes on to `part`. If that is a link, stays and returns the parts of its text, the last one first.
+    fn step(&mut self, part: &Path) -> io::Result<Vec<PathBuf>> {
+        if is_parent(part) {
+            self.target.pop();
+            return Ok(Vec::new());
+        }
+        let next: PathBuf = self.target.join(part).components().collect();
+        match next.read_link() {
+            Ok(_) if next.starts_with("/proc") => {
+                Err(io::Error::other("it leads through `/proc`, which differs for each process"))
+            }
+            Ok(text) => Ok(text.components().rev().map(|part| part.as_os_str().into()).collect()),
+            // The system follows links that are too deep to be read by their full path.
+            Err(error) if error.kind() == io::ErrorKind::InvalidFilename => Err(error),
+            Err(_) => {
+                self.target = next;
+                Ok(Vec::new())
+            }
+        }
+    }
+}
+
+fn is_parent(part: &Path) -> bool {
+    part.components().eq([Component::ParentDir])
+}
+
+/// The existing file or directory that `path` leads to, in every process.
+pub fn real_path(path: &Path) -> io::Result<PathBuf> {
+    let target = Way::of(path)?.target;
+    path.metadata().map(|_| target)
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::os::unix::fs::symlink;
+
+    use super::*;
+
+    #[test]
+    fn a_way_has_all_that_its_links_lead_through() {
+        let dir = tempfile::tempdir().unwrap();
+        let top = dir.path().canonicalize().unwrap();
+        std::fs::create_dir(top.join("a")).unwrap();
+        symlink("a/../second", top.join("first")).unwrap();
+        symlink("./missing", top.join("second")).unwrap();
+        symlink("loop", top.join("loop")).unwrap();
+        let way = Way::of(&top.join("first/x")).unwrap();
+        assert_eq!(way.target, top.join("missing/x"));
+        assert_eq!(way.turns, [top.join("a"), top.join("second")]);
+        assert!(real_path(&top.join("first")).is_err());
+        assert!(Way::of(&top.join("loop")).is_err());
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn links_that_depend_on_the_process_are_refused() {
+        let dir = tempfile::tempdir().unwrap();
+        for (name, text) in [("a", "/proc/self/cwd"), ("b", "/dev/fd/../cwd/missing")] {
+            symlink(text, dir.path().join(name)).unwrap();
+            assert!(Way::of(&dir.path().join(name)).is_err(), "{text}");
+        }
+    }
+}
