@@ -71,13 +71,16 @@ fn own_group(command: &mut Command) {
 fn kill_group(id: u32) {
     use rustix::process::{Pid, Signal, kill_process_group};
 
+    let pid = |id: u32| Pid::from_raw(id.try_into().ok()?);
     let mut tree = vec![id];
     let mut next = 0;
     while let Some(&parent) = tree.get(next) {
+        // It must not start more of them meanwhile.
+        let _ = pid(parent).map(|leader| kill_process_group(leader, Signal::STOP));
         tree.extend(children(parent));
         next += 1;
     }
-    for leader in tree.into_iter().filter_map(|id| Pid::from_raw(id.try_into().ok()?)) {
+    for leader in tree.into_iter().rev().filter_map(pid) {
         // Most processes lead no group, and others may have just ended.
         let _ = kill_process_group(leader, Signal::KILL);
     }

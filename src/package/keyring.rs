@@ -30,6 +30,8 @@ use super::effort::Effort;
 
 /// The maximum length of a key text. The largest real ones are below 100 KiB.
 const MAX_ARMOR: usize = 4 << 20;
+/// The decoder searches the whole text for each line such as `Comment: …`.
+const MAX_HEADERS: usize = 100;
 /// The maximum number of packets in one block. A key with many certifications has a few thousand.
 const MAX_PACKETS: usize = 20_000;
 
@@ -129,6 +131,9 @@ pub(super) fn read_keyring(text: &str, effort: &Effort) -> Result<Vec<Certificat
 /// Decodes the first armor block of a text.
 fn dearmor(text: &str) -> Result<Vec<u8>, KeyTextError> {
     let block = from_first_block(text).ok_or(KeyTextError::NoArmor)?;
+    if block.lines().filter(|line| line.contains(':')).count() > MAX_HEADERS {
+        return Err(KeyTextError::TooLarge);
+    }
     let mut dearmor = Dearmor::new(block.as_bytes());
     dearmor.read_header().map_err(|_| KeyTextError::DamagedArmor)?;
     if dearmor.typ != Some(BlockType::PublicKey) {

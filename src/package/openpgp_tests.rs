@@ -656,3 +656,12 @@ fn drops_certificate_with_an_unreadable_signature() {
     let source = KeyTextError::NoKey;
     assert_eq!(refused, Err(SignatureError::UnreadableKey { position: 1, count: 1, source }));
 }
+
+#[test]
+fn refuses_endless_armor_headers() {
+    let acme = Forge::new(1);
+    let headers = "\nComment: x".repeat(101) + "\n\n";
+    let ascii_armor = acme.block(vec![]).armored().ascii_armor.replacen("\n\n", &headers, 1);
+    let signature = acme.signature(SIGNED, vec![]);
+    assert!(verify_detached(DOCUMENT, &signature, &[SigningKey { ascii_armor }], now()).is_err());
+}

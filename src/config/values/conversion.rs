@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::budget::Budget;
 use super::number::{Number, may_be_number};
 use super::problem::ValueProblem;
 use super::types::{Attribute, Type};
@@ -14,7 +15,12 @@ pub(crate) fn mismatch(value: &Value, expected: &str) -> ValueProblem {
 impl Value {
     /// Converts the value to type `to`. Null stays null.
     pub(crate) fn convert(&self, to: &Type) -> Result<Self, ValueProblem> {
-        self.converted(to, Elements::OfOneType)?.of_bounded_size()
+        self.convert_within(to, &Budget::default())
+    }
+
+    /// Like [`Self::convert`], for a declared type, whose optional attributes make a value grow.
+    pub(crate) fn convert_within(&self, to: &Type, budget: &Budget) -> Result<Self, ValueProblem> {
+        self.converted(to, Elements::OfOneType, budget)?.of_bounded_size()
     }
 
     /// Fails if the value is too large for any source. Its parts may be shared, but the next step could
@@ -26,7 +32,12 @@ impl Value {
         Ok(self)
     }
 
-    fn converted(&self, to: &Type, elements: Elements) -> Result<Self, ValueProblem> {
+    fn converted(
+        &self,
+        to: &Type,
+        elements: Elements,
+        budget: &Budget,
+    ) -> Result<Self, ValueProblem> {
         let mismatch = || mismatch(self, to.description());
         match (to, self) {
             (Type::Any | Type::Unknown, _) => Ok(self.clone()),
@@ -37,27 +48,28 @@ impl Value {
             (Type::Number, _) => self.as_number().map(Self::Number),
             (Type::Bool, _) => self.as_bool().map(Self::Bool).ok_or_else(mismatch),
             (Type::List(of), Self::Items(_, items)) => {
-                Ok(Self::list(elements.convert(items.iter(), of)?).holding(of))
+                Ok(Self::list(elements.convert(items.iter(), of, budget)?).holding(of))
             }
             (Type::Set(of), Self::Items(_, items)) => {
-                let items = elements.convert(items.iter(), of)?;
+                let items = elements.convert(items.iter(), of, budget)?;
                 Ok(Self::set(items)?.holding(of))
             }
             (Type::Map(of), Self::Members(_, members)) => {
-                let values = elements.convert(members.values(), of)?;
+                let values = elements.convert(members.values(), of, budget)?;
                 let members = members.keys().cloned().zip(values);
                 Ok(Self::mapping(Mapping::Map, members).holding(of))
             }
             (Type::Tuple(types), Self::Items(Sequence::Tuple, items))
                 if types.len() == items.len() =>
             {
-                let items = items.iter().zip(types).map(|(item, of)| item.converted(of, elements));
+                let items =
+                    items.iter().zip(types).map(|(item, of)| item.converted(of, elements, budget));
                 Ok(Self::tuple(items.collect::<Result<Vec<_>, _>>()?))
             }
             (Type::Object(attributes), Self::Members(_, members)) => {
                 let attributes = attributes
                     .iter()
-                    .map(|(name, attribute)| attribute.member(name, members, elements));
+                    .map(|(name, attribute)| attribute.member(name, members, elements, budget));
                 Ok(Self::object(attributes.collect::<Result<Vec<_>, _>>()?))
             }
             _ => Err(mismatch()),
@@ -132,19 +144,22 @@ impl Elements {
         self,
         values: impl Iterator<Item = &'v Value>,
         of: &Type,
+        budget: &Budget,
     ) -> Result<Vec<Value>, ValueProblem> {
-        let values = values.map(|value| value.converted(of, self));
+        let values = values.map(|value| value.converted(of, self, budget));
         let values = values.collect::<Result<Vec<_>, _>>()?;
         let bytes = values.iter().fold(0, |sum: usize, it| sum.saturating_add(it.size().bytes));
         if bytes > LARGEST_VALUE {
             return Err(ValueProblem::TooLarge);
         }
+        // The search for `any` takes as long as the type is, however few values there are.
+        budget.charge(of.parts())?;
         if matches!(self, Self::AsTheyAre) || !of.has(|it| *it == Type::Any) {
             return Ok(values);
         }
         let types: Vec<Type> = values.iter().map(Type::of).collect();
         let common = Type::common(&types)?;
-        Self::AsTheyAre.convert(values.iter(), &common)
+        Self::AsTheyAre.convert(values.iter(), &common, budget)
     }
 }
 
@@ -155,18 +170,22 @@ impl Attribute {
         name: &Arc<str>,
         members: &Members,
         elements: Elements,
+        budget: &Budget,
     ) -> Result<(Arc<str>, Value), ValueProblem> {
         let given = members.get(name).filter(|it| !it.is_null());
         let value = match (given, &self.default) {
             (Some(value), _) => value,
-            (None, Some(default)) => return Ok((Arc::clone(name), default.clone())),
+            (None, Some(default)) => {
+                budget.charge(name.len() + default.size().bytes)?;
+                return Ok((Arc::clone(name), default.clone()));
+            }
             (None, None) if members.contains_key(name) => &Value::Null,
             (None, None) => {
                 let message = format!("the attribute `{}` is missing", name.escape_debug());
                 return Err(ValueProblem::Invalid(message));
             }
         };
-        Ok((Arc::clone(name), value.converted(&self.of, elements)?))
+        Ok((Arc::clone(name), value.converted(&self.of, elements, budget)?))
     }
 }
 

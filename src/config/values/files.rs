@@ -45,8 +45,10 @@ impl Files {
             return Ok(None);
         };
         let target = within.resolve(nearest).map_err(|_| outside())?;
-        let below = within.below(&target).to_string_lossy().to_lowercase();
-        if within.is_closed(&target) || below.contains(STATE) {
+        // A missing file counts, too: it may be there when the tools run.
+        let whole = target.join(file.strip_prefix(nearest).unwrap_or(&file));
+        let below = within.below(&whole).to_string_lossy().to_lowercase();
+        if within.is_closed(&whole) || below.contains(STATE) {
             return Err(refused(SECRETS));
         }
         Ok((nearest == file && target.is_file()).then_some(target))
@@ -142,6 +144,7 @@ mod tests {
             "../.git/config",
             "../.GIT/config",
             "git/config",
+            "later/.terraform/modules/modules.json",
             "terraform.tfstate",
             ".terraform/terraform.tfstate",
         ] {

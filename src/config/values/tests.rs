@@ -127,3 +127,13 @@ fn defaults_of_attributes_do_not_multiply() {
     let admitted = on_deep_stack(|| variable.admit(&value, &Budget::default())).unwrap();
     assert_eq!(admitted, Err(ValueProblem::TooLarge));
 }
+
+#[test]
+fn optional_attributes_are_charged_for_each_object() {
+    let attributes: Vec<String> = (0..100).map(|at| format!("a{at} = optional(string)")).collect();
+    let ty = format!("list(object({{ {} }}))", attributes.join(", "));
+    let variable = Variable { ty: Some(ExpressionText::Native(ty.into())), ..Variable::default() };
+    let (value, budget) = (evaluate("[for x in range(100) : {}]").unwrap(), Budget::default());
+    variable.admit(&value, &budget).unwrap();
+    assert!(budget.spent() > 100 * 100 * size_of::<Value>());
+}

@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::budget::Budget;
 use super::problem::ValueProblem;
 use super::value::{Mapping, Sequence, Value};
+use super::variable::constant_within;
 use crate::document::hcl::{Call, Expression};
 
 /// The maximum nesting of types.
@@ -35,12 +37,12 @@ pub(crate) struct Attribute {
 }
 
 impl Type {
-    /// The type in an expression such as `list(string)`. `constant` evaluates defaults.
+    /// The type in an expression such as `list(string)`.
     pub(crate) fn of_expression(
         expression: &Expression,
-        constant: &dyn Fn(&Expression) -> Result<Value, ValueProblem>,
+        budget: &Budget,
     ) -> Result<Self, ValueProblem> {
-        Reader { constant }.read(expression, 0)
+        Reader { budget }.read(expression, 0)
     }
 
     pub(crate) fn of(value: &Value) -> Self {
@@ -87,6 +89,16 @@ impl Type {
                 Self::Tuple(items) => items.iter().any(has),
                 Self::Object(attributes) => attributes.values().any(|it| has(&it.of)),
             }
+    }
+
+    /// The number of types that this one consists of.
+    pub(crate) fn parts(&self) -> usize {
+        1 + match self {
+            Self::Any | Self::Unknown | Self::Bool | Self::Number | Self::Text => 0,
+            Self::List(of) | Self::Set(of) | Self::Map(of) => of.parts(),
+            Self::Tuple(items) => items.iter().map(Self::parts).sum(),
+            Self::Object(attributes) => attributes.values().map(|it| it.of.parts()).sum(),
+        }
     }
 
     /// The type that a null or empty value stores, which is only known for simple types.
@@ -206,7 +218,7 @@ impl Attribute {
 
 /// Parses type expressions.
 struct Reader<'r> {
-    constant: &'r dyn Fn(&Expression) -> Result<Value, ValueProblem>,
+    budget: &'r Budget,
 }
 
 impl Reader<'_> {
@@ -262,12 +274,13 @@ impl Reader<'_> {
         let (of, default) = match optional.map(|call| &call.arguments[..]) {
             None => (of, None),
             Some([of]) => (of, Some(Value::Null)),
-            Some([of, default]) => (of, Some((self.constant)(default)?)),
+            Some([of, default]) => (of, Some(constant_within(default, self.budget)?)),
             Some(_) => return Err(not_a_type()),
         };
         let of = self.read(of, depth)?;
         // Converted once, since thousands of objects may share it.
-        let default = default.map(|default| default.convert(&of)).transpose()?;
+        let default =
+            default.map(|default| default.convert_within(&of, self.budget)).transpose()?;
         Ok((name, Attribute { of, default }))
     }
 }

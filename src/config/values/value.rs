@@ -13,7 +13,6 @@ use super::number::Number;
 use super::problem::ValueProblem;
 use super::types::Type;
 
-/// A known value.
 /// The maximum size of a value in bytes, as if none of it were shared.
 pub(super) const LARGEST_VALUE: usize = 8 << 20;
 

@@ -53,11 +53,11 @@ impl Variable {
         budget.charge(value.size().bytes)?;
         // The tools check the type of the default even if there is another value.
         let default = self.default_value(budget)?;
-        let default = default.map(|default| default.convert(&ty)).transpose()?;
+        let default = default.map(|default| default.convert_within(&ty, budget)).transpose()?;
         if self.refuses_null && default.as_ref().is_some_and(Value::is_null) {
             return Err(ValueProblem::invalid("the default cannot be null"));
         }
-        let value = value.convert(&ty)?;
+        let value = value.convert_within(&ty, budget)?;
         if !value.is_null() || !self.refuses_null {
             return Ok(value);
         }
@@ -68,8 +68,7 @@ impl Variable {
         let Some(text) = &self.ty else {
             return Ok(Type::Any);
         };
-        let default = |expression: &Expression| constant_within(expression, budget);
-        Type::of_expression(&text.parse(budget)?, &default)
+        Type::of_expression(&text.parse(budget)?, budget)
     }
 }
 
