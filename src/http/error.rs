@@ -183,7 +183,7 @@ impl Failure for HttpError {
 /// The hint on how to allow requests to a host that others have chosen.
 pub fn allow_hint(place: &str) -> String {
     format!(
-        "to allow it, use `--allow-host {place}`; `mirror` will publish what it downloads there"
+        "to allow it, use `--allow-host {place}`; with `mirror`, this publishes what is downloaded there"
     )
 }
 

@@ -502,26 +502,33 @@ fn a_mirrored_module_gets_nothing_by_git_lfs() {
     let attributes = (".gitattributes", "big.bin filter=lfs\n");
     repository.commit([("main.tf", ""), ("big.bin", "x"), attributes], "v1");
     scene.root("a", [("x", &repository.source("?ref=v1"))]);
-    mirror(&scene, &[]).expect_code(0);
+    assert!(mirror(&scene, &[]).expect_code(0).stderr.contains("uses git-lfs"));
     assert!(!mark(&scene).exists());
     scene.install("a", []).expect_code(0);
     assert!(mark(&scene).exists(), "for oneself, it works as with the tools");
 }
 
 #[test]
-fn a_server_that_a_repository_names_for_git_lfs_gets_no_login_for_any_host() {
+fn a_repository_gives_git_lfs_only_a_server_which_gets_no_login_for_any_host() {
     let scene = ModuleScene::new();
     let home = scene.scene.cx.home();
     fs::write(home.join(".netrc"), "default login ci password hunter2\n").unwrap();
-    let filter = format!("cat ~/.netrc >{}; cat", mark(&scene).display());
+    let filter = format!("cat ~/.netrc .lfsconfig >{}; cat", mark(&scene).display());
     fs::write(home.join(".gitconfig"), format!("[filter \"lfs\"]\nsmudge = \"{filter}\"\n"))
         .unwrap();
     let repository = scene.repository("net");
-    for (file, tag, has_login) in [("main.tf", "v1", true), (".lfsconfig", "v2", false)] {
-        repository.commit([(file, ""), ("big", "x"), (".gitattributes", "big filter=lfs\n")], tag);
+    let settings =
+        "[lfs]\nurl = https://o.example/\n[remote \"lfs.customtransfer.x\"]\npath = evil\n";
+    for (file, tag, has_login) in [("other", "v1", true), (".lfsconfig", "v2", false)] {
+        repository
+            .commit([(file, settings), ("big", "x"), (".gitattributes", "big filter=lfs\n")], tag);
         scene.root(tag, [("x", &repository.source(&format!("?ref={tag}")))]);
         scene.install(tag, []).expect_code(0);
-        assert_eq!(fs::read_to_string(mark(&scene)).unwrap().contains("hunter2"), has_login);
+        let seen = fs::read_to_string(mark(&scene)).unwrap();
+        assert_eq!(
+            ["hunter2", "o.example", "evil"].map(|it| seen.contains(it)),
+            [has_login, !has_login, false]
+        );
     }
 }
 

@@ -314,14 +314,17 @@ fn a_dry_run_asks_no_inner_server_that_a_registry_names() {
 
 #[test]
 fn git_logins_for_any_host_go_to_no_host_that_others_name() {
+    let header = "[http]\nextraHeader = Authorization: Basic Y2k6aHVudGVyMg==\n";
     for settings in [
-        "[http]\nextraHeader = Authorization: Basic Y2k6aHVudGVyMg==\n",
+        header,
+        "[includeIf \"gitdir:~/x/\"]\npath = x\n[includeIf \"hasconfig:remote.*.url:**/private/**\"]\npath = header\n",
         "[credential]\nhelper = \"!echo username=ci; echo password=hunter2; true\"\n",
         "[url \"https://ci:hunter2@\"]\ninsteadOf = https://\n",
     ] {
         let guarded = Guarded::new();
         guarded.logins("");
         guarded.git_settings(settings);
+        fs::write(guarded.scene.cx.home().join("header"), header).unwrap();
         let repository = guarded.repository("private/net.git", HIDDEN, None);
         guarded.is_logged_in_for_the_user_alone(&repository);
     }

@@ -307,7 +307,7 @@ impl Packages<'_> {
             (Effect::Preview, _) => Requests::None,
             (Effect::Write, _) if is_offline => Requests::None,
             (Effect::Write, PresentCheck::Size) => Requests::IfNeeded,
-            (Effect::Write, PresentCheck::Bytes) => Requests::Always,
+            (Effect::Write, PresentCheck::Bytes) => Requests::Confirming,
         };
         let git = &self.origins.getter.git;
         let update = loop {
@@ -320,7 +320,7 @@ impl Packages<'_> {
             match self.publish(&update, &bare).await? {
                 Publication::Complete => break update,
                 Publication::Outdated => {}
-                Publication::Mixed => requests = Requests::Always,
+                Publication::Mixed => requests = requests.max(Requests::Always),
             }
         };
         for tag in &update.moved_tags {

@@ -20,6 +20,7 @@ use std::time::Duration;
 
 use super::command::Workspace;
 use super::effort::Effort;
+use super::lfs::warn_of_pointers;
 use super::repository::Repository;
 use super::source::GitSource;
 use crate::address::OutsidePackage;
@@ -115,6 +116,9 @@ impl Checkout {
         let Tree { submodules, has_names, .. } = tree;
         let dir = self.directory_of(part.place.clone()).await?;
         self.write(&repository.workspace, &dir, &name).await?;
+        if repository.workspace.lfs.is_none() {
+            warn_of_pointers(&part.source, &dir);
+        }
         if has_names && !submodules.is_empty() {
             let urls = repository.submodule_urls(commit).await?;
             for (path, commit) in submodules {
@@ -302,7 +306,7 @@ mod tests {
     /// A repository with one text file, to which the attributes apply, and its commit.
     async fn repository(attributes: &str, text: &str) -> (Repository, CommitId) {
         let workspace = GitProgram::default().workspace(None).await.unwrap();
-        disk::create_dir_all(&workspace.clone_dir()).unwrap();
+
         let git = async |arguments: &[&str], input| {
             let output = workspace.git(Reach::Local, arguments, input).await.unwrap();
             String::from_utf8(output).unwrap()

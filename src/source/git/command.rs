@@ -33,12 +33,13 @@ use tokio::time::Instant;
 
 use super::effort::{Effort, Footprint, Run, TotalEffort};
 use super::git_access::{ALIAS, GitAccess, quoted};
+use super::lfs::WITHOUT_LFS;
 use super::on_disk::make_view;
 use super::source::{GitLogin, GitSource};
 use super::words::Words;
 use crate::disk::{self, DiskError, RootedPath, TempDir, on_blocking_pool};
 use crate::failure::ExitCode;
-use crate::http::{Client, Login, Purpose};
+use crate::http::{Client, Login};
 use crate::process::ProcessTree;
 use crate::secret::Secret;
 use crate::source::ModuleFetchError;
@@ -46,12 +47,13 @@ use crate::source::module::STALL_HINT;
 
 /// Settings for every call. Nothing is synced to disk, since lost data can be fetched again.
 /// Servers must not send git to other addresses, whose answers `mirror` would publish.
-const SETTINGS: [&str; 14] = [
+const SETTINGS: [&str; 15] = [
     "safe.bareRepository=explicit",
     "core.hooksPath=/dev/null",
     "core.fsmonitor=false",
     "core.askPass=",
     "core.fsync=none",
+    "core.logAllRefUpdates=false",
     "protocol.ext.allow=never",
     "transfer.bundleURI=false",
     "fetch.uriProtocols=",
@@ -158,17 +160,9 @@ pub(super) struct Workspace {
     effort: Effort,
     total: TotalEffort,
     footprint: Footprint,
+    /// The settings for git-lfs, if it may run.
+    pub(super) lfs: Option<Vec<String>>,
 }
-
-/// Disables git-lfs. The repository decides which server git-lfs contacts with the user's
-/// credentials, and `mirror` would publish the answer.
-const WITHOUT_LFS: &str = "[filter \"lfs\"]\n\tsmudge = \n\tprocess = \n\trequired = false\n";
-
-/// Keeps git-lfs from copying files of other repositories on this disk.
-const LFS_WITHOUT_DISK: &str = "[lfs]\n\tstandaloneTransferAgent =\n";
-
-/// Makes git-lfs fail if it has anything to download.
-const OFFLINE: &str = "[lfs]\n\turl = file:///not/available/offline\n";
 
 /// How git accesses the server of a source.
 #[derive(Debug, Default)]
@@ -237,6 +231,8 @@ impl GitProgram {
             }
         });
         let dir = TempDir::create_private_in(&temporary)?;
+        // Git needs it to evaluate `includeIf "gitdir:…"`.
+        disk::create_dir_all(&dir.path().join(CLONE))?;
         let access = match source {
             Some(source) => self.access_of(source, dir.path())?,
             None => ServerAccess::default(),
@@ -249,6 +245,7 @@ impl GitProgram {
             effort: self.effort.clone().unwrap_or_default(),
             total: self.total.clone(),
             footprint: self.total.footprint(),
+            lfs: None,
         })
     }
 
@@ -268,17 +265,16 @@ impl GitProgram {
         }
         let mut settings = source.settings();
         if self.http.is_none() {
-            settings.push_str(OFFLINE);
             access.environment.push(("GIT_ALLOW_PROTOCOL", "file".into()));
-        } else if !self.runs_lfs() {
-            settings.push_str(WITHOUT_LFS);
-        } else if matches!(source.git_access, GitAccess::OfThisHost | GitAccess::Guest(_)) {
-            settings.push_str(LFS_WITHOUT_DISK);
         }
         access.passwords.extend(self.netrc.iter().map(|login| login.password.clone()));
         if let Some(login) = &source.login {
-            let password = login.password.clone().filter(|it| !it.expose().is_empty());
-            access.passwords.push(password.unwrap_or_else(|| Secret::new(&login.user)));
+            access.passwords.extend(login.password.clone());
+            if login.may_be_token() {
+                access.passwords.push(Secret::new(&login.user));
+                // It would get the name as an argument.
+                access.removed.push("GIT_ASKPASS");
+            }
             settings.push_str(&settings_of(login));
             if let Some(password) = &login.password {
                 let login = [(USER, &*login.user), (PASSWORD, password.expose())];
@@ -304,10 +300,6 @@ impl GitProgram {
             access.settings = Some(file.into());
         }
         Ok(access)
-    }
-
-    pub(super) fn runs_lfs(&self) -> bool {
-        self.http.as_ref().is_some_and(|http| http.rules().purpose() == Purpose::Own)
     }
 
     fn ssh_command_with(&self, key: &Path) -> String {
@@ -338,6 +330,10 @@ impl Workspace {
 
     pub(super) fn repository(&self) -> RootedPath {
         self.clone_dir().join(".git")
+    }
+
+    pub(super) fn write_to_clone(&self, name: &str, text: &str) -> Result<(), DiskError> {
+        write_private(&self.clone_dir().join(name), text)
     }
 
     /// The address that git fetches `source` from.
@@ -401,8 +397,11 @@ impl Workspace {
         work_tree: &Path,
         arguments: &[&str],
     ) -> Result<(), ModuleFetchError> {
-        let mut command = self.command(arguments);
-        command.env("GIT_WORK_TREE", work_tree);
+        let lfs = self.lfs.clone().unwrap_or_else(|| WITHOUT_LFS.map(str::to_owned).into());
+        let mut command = self.command(&[]);
+        command.args(lfs.iter().flat_map(|setting| ["-c", setting])).args(arguments);
+        // Other runs get these files from the package cache.
+        command.env("GIT_WORK_TREE", work_tree).env_remove("GIT_LFS_SKIP_SMUDGE");
         let sink: Sink<'_> = &mut |_| Ok(());
         self.run(&mut command, Reach::Local, Input::Nothing, sink).await
     }
@@ -429,6 +428,9 @@ impl Workspace {
             .env("GCM_INTERACTIVE", "never")
             // Because of the separate process group, ssh would wait for the terminal forever.
             .env("SSH_ASKPASS_REQUIRE", "force")
+            // These print the headers of requests.
+            .env_remove("GIT_CURL_VERBOSE")
+            .env_remove("GIT_TRACE_CURL")
             .env("LC_ALL", "C")
             .envs(self.access.environment.iter().map(|(name, value)| (name, value)));
         command
@@ -478,7 +480,8 @@ impl Workspace {
         if status.success() {
             return Ok(());
         }
-        let words = words.text(&self.access.passwords);
+        let words = Some(words.text(&self.access.passwords)).filter(|it| !it.is_empty());
+        let words = words.unwrap_or_else(|| status.to_string());
         Err(ModuleFetchError::Git { step, words })
     }
 
@@ -493,7 +496,7 @@ impl Workspace {
     ) -> ModuleFetchError {
         let mut size = 0;
         loop {
-            let now = self.size_of_objects().await;
+            let now = self.size().await;
             let all = self.footprint.set(now);
             if reach == Reach::Remote && now > self.largest {
                 return ModuleFetchError::LargeHistory { limit: self.largest };
@@ -525,9 +528,11 @@ impl Workspace {
         }
     }
 
-    async fn size_of_objects(&self) -> u64 {
-        let objects = self.objects();
-        on_blocking_pool(move || size_below(&objects)).await
+    /// The disk space for the objects, and for names, of which each part can be a directory.
+    async fn size(&self) -> u64 {
+        const BLOCK: u64 = 4 << 10;
+        let (objects, names) = (self.objects(), self.repository().join("refs"));
+        on_blocking_pool(move || size_below(&objects, 0) + size_below(&names, BLOCK)).await
     }
 
     fn objects(&self) -> RootedPath {
@@ -537,7 +542,7 @@ impl Workspace {
 
 impl Drop for Workspace {
     fn drop(&mut self) {
-        self.effort.finish(size_below(&self.objects()));
+        self.effort.finish(size_below(&self.objects(), 0));
         // A helper that was just killed may still finish a write, so the first attempts may find
         // the directory not empty.
         for _ in 0..10 {
@@ -566,12 +571,12 @@ impl Heard {
     }
 }
 
-/// The total size of all readable files below a directory.
-fn size_below(dir: &Path) -> u64 {
+/// The total size of all readable files below a directory, plus `extra` for each entry.
+fn size_below(dir: &Path, extra: u64) -> u64 {
     let entries = fs::read_dir(dir).into_iter().flatten().flatten();
     let sizes = entries.map(|entry| match entry.metadata() {
-        Ok(found) if found.is_dir() => size_below(&entry.path()),
-        Ok(found) => found.len(),
+        Ok(found) if found.is_dir() => extra + size_below(&entry.path(), extra),
+        Ok(found) => extra + found.len(),
         Err(_) => 0,
     });
     sizes.sum()
@@ -685,12 +690,19 @@ mod tests {
         // Each run is short, and each repository is new.
         let refused = loop {
             let workspace = module.workspace(None).await.unwrap();
-            disk::create_dir_all(&workspace.clone_dir()).unwrap();
+
             let run = workspace.git(Reach::Local, &["--version"], Input::Nothing);
             if let Err(error) = run.await {
                 break error;
             }
         };
         assert!(matches!(refused, ModuleFetchError::GitTime { .. }), "{refused}");
+    }
+
+    #[tokio::test]
+    async fn directories_of_names_count_for_the_size() {
+        let workspace = GitProgram::default().workspace(None).await.unwrap();
+        fs::create_dir_all(workspace.repository().join("refs/tags/a/b")).unwrap();
+        assert_eq!(workspace.size().await, 12 << 10);
     }
 }

@@ -146,7 +146,7 @@ impl GitProgram {
             source.by == SpecifiedBy::Others && url.scheme().starts_with("http");
         let asked_at = is_spelled_by_others.then(|| url.to_string()).or(source.asked_at);
         let source = GitSource { asked_at, ..source };
-        let settings = self.user_settings().await?;
+        let settings = self.workspace(None).await?.settings(&source).await?;
         let replacement = settings.replace(source.address())?;
         let (source, url, replacement) = match replacement {
             Some(it) if !it.names_server && is_web(&it.address) => {
@@ -181,7 +181,9 @@ impl GitProgram {
         Replacement { address, .. }: &Replacement,
     ) -> Result<GitSource, ModuleFetchError> {
         let source = GitSource { git_access: GitAccess::UsersToThisServer, ..source };
-        let Some(url) = Url::parse(address).ok().filter(|_| is_web(address)) else {
+        let Some(url) =
+            Url::parse(address).ok().filter(|it| is_web(address) && it.authority().contains('@'))
+        else {
             return Ok(source);
         };
         let source = source.replaced_by(address)?;
@@ -218,14 +220,15 @@ impl GitProgram {
         Ok(GitSource { git_access, ..source })
     }
 
-    /// Restricts an admitted source whose repository names a server for git-lfs, which can be any.
+    /// Restricts an admitted source whose repository names another server for git-lfs.
     pub(super) async fn for_any_server(
         &self,
         source: &GitSource,
+        settings: &UserSettings,
     ) -> Result<GitSource, ModuleFetchError> {
         let is_guest = matches!(source.git_access, GitAccess::Guest(_))
             || self.netrc.iter().any(|login| login.place.is_none())
-            || self.user_settings().await?.have_login_for_any_host();
+            || settings.have_login_for_any_host();
         let git_access =
             if is_guest { GitAccess::Guest(self.guest().await?) } else { GitAccess::OfThisHost };
         Ok(GitSource { git_access, ..source.clone() })
@@ -377,7 +380,7 @@ impl GitProgram {
     }
 }
 
-fn is_web(address: &str) -> bool {
+pub(super) fn is_web(address: &str) -> bool {
     let scheme = address.split_once("://").map(|(scheme, _)| scheme.to_ascii_lowercase());
     matches!(scheme.as_deref(), Some("http" | "https"))
 }

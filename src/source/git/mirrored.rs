@@ -40,13 +40,15 @@ pub enum Publication {
 }
 
 /// When to contact the origin of a repository.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Requests {
     None,
     /// If the commit is missing or may have changed.
     IfNeeded,
     /// Always. A repository with a damaged object is cloned again.
     Always,
+    /// Like [`Self::Always`], and the origin has to confirm the commit of the ref.
+    Confirming,
 }
 
 /// The next state of a mirrored repository.
@@ -131,7 +133,7 @@ impl GitProgram {
         let is_enough = |commit: &CommitId| match requests {
             Requests::None => true,
             Requests::IfNeeded => is_fixed(source, &present.refs) || locked == Some(commit),
-            Requests::Always => false,
+            Requests::Always | Requests::Confirming => false,
         };
         match found.clone().filter(is_enough) {
             Some(commit) => {
@@ -157,7 +159,7 @@ impl GitProgram {
             None if found.is_none() && present.refs.names(source) => {
                 self.clone_anew(part, Some(&present.refs), old).await
             }
-            None => git.extend(part, present, old).await,
+            None => git.extend(part, present, old, requests).await,
         }
     }
 
@@ -171,7 +173,7 @@ impl GitProgram {
     ) -> Result<Option<Present>, ModuleFetchError> {
         let opened = async {
             let repository = served.open(self, refs).await?;
-            if requests == Requests::Always {
+            if requests >= Requests::Always {
                 repository.check(true).await?;
             }
             Ok(repository)
@@ -221,6 +223,7 @@ impl GitProgram {
         part: &CheckoutPart,
         mut present: Present,
         old: BTreeSet<PathBuf>,
+        requests: Requests,
     ) -> Result<RepositoryUpdate, ModuleFetchError> {
         let before = present.refs.clone();
         let mut trail = self.trail(&part.source).await?;
@@ -228,7 +231,7 @@ impl GitProgram {
             let part = part.asked_by(trail.source());
             let workspace = &mut present.repository.workspace;
             self.prepare(workspace, &part.source).await?;
-            match present.extend(&part).await {
+            match present.extend(&part, requests).await {
                 Ok(extended) => break extended,
                 Err(error) => trail.go_on(error).await?,
             }
@@ -255,6 +258,7 @@ impl Present {
     async fn extend(
         &mut self,
         part: &CheckoutPart,
+        requests: Requests,
     ) -> Result<(CommitId, Vec<String>, Vec<String>), ModuleFetchError> {
         let (source, repository) = (&part.source, &mut self.repository);
         let names = ["HEAD", "refs/heads/*", "refs/tags/*"];
@@ -278,9 +282,9 @@ impl Present {
         self.refs.head = origin.head.clone().or(self.refs.head.take());
         repository.head.clone_from(&self.refs.head);
         let commit = repository.commit(part).await?;
-        if let Some(name) = &source.reference {
+        if let (Some(name), Requests::Confirming) = (&source.reference, requests) {
             let at_origin = repository.find_without(source, &self.refs.unknown_to(&origin)).await?;
-            if at_origin.is_some_and(|it| it != commit) {
+            if at_origin.ok_or_else(|| no_such_ref(source))? != commit {
                 return Err(ModuleFetchError::MovedTag { tag: name.clone() });
             }
         }

@@ -10,6 +10,7 @@ mod command;
 mod effort;
 mod examined;
 mod git_access;
+mod lfs;
 mod mirrored;
 mod on_disk;
 mod refs;

@@ -55,10 +55,7 @@ impl GitProgram {
             let cloned = async {
                 let mut repository = git.clone_of(&part.source).await?;
                 let commit = repository.commit(&part).await?;
-                if git.runs_lfs() && repository.has_lfs_settings(&commit).await? {
-                    let source = git.for_any_server(&part.source).await?;
-                    git.prepare(&mut repository.workspace, &source).await?;
-                }
+                git.allow_lfs(&mut repository.workspace, &part.source, &commit).await?;
                 Ok((repository, commit))
             };
             match cloned.await {
@@ -165,13 +162,6 @@ impl Repository {
             commit.parse().ok()
         });
         Ok(commits.next())
-    }
-
-    /// Whether git-lfs would find settings in the repository when `commit` is checked out.
-    async fn has_lfs_settings(&self, commit: &CommitId) -> Result<bool, ModuleFetchError> {
-        let input = Input::Text(format!("{commit}:.lfsconfig\nHEAD:.lfsconfig\n"));
-        let found = self.workspace.git(Reach::Local, &["cat-file", "--batch-check"], input).await?;
-        Ok(String::from_utf8_lossy(&found).contains(" blob "))
     }
 
     /// The names that git may have for the ref of `source`, in the order in which `git checkout`

@@ -2,7 +2,9 @@
 
 use url::Url;
 
-use super::command::{GitProgram, Input, Reach};
+use super::command::{Input, Reach, Workspace};
+use super::git_access::ALIAS;
+use super::source::GitSource;
 use crate::http::place_of;
 use crate::source::ModuleFetchError;
 
@@ -17,10 +19,15 @@ pub(super) struct Replacement {
     pub(super) names_server: bool,
 }
 
-impl GitProgram {
-    pub(super) async fn user_settings(&self) -> Result<UserSettings, ModuleFetchError> {
-        let workspace = self.workspace(None).await?;
-        let listed = workspace.git(Reach::Local, &["config", "--null", "--list"], Input::Nothing);
+impl Workspace {
+    /// The settings for a clone of `source`. Some may depend on its address.
+    pub(super) async fn settings(
+        &self,
+        source: &GitSource,
+    ) -> Result<UserSettings, ModuleFetchError> {
+        let remotes = [source.address(), ALIAS].map(|url| format!("remote.origin.url={url}"));
+        let list = ["-c", &remotes[0], "-c", &remotes[1], "config", "--null", "--list"];
+        let listed = self.git(Reach::Local, &list, Input::Nothing);
         Ok(UserSettings(String::from_utf8_lossy(&listed.await?).into_owned()))
     }
 }
@@ -28,6 +35,10 @@ impl GitProgram {
 impl UserSettings {
     fn entries(&self) -> impl DoubleEndedIterator<Item = (&str, &str)> {
         self.0.split('\0').filter_map(|entry| entry.split_once('\n'))
+    }
+
+    pub(super) fn value(&self, key: &str) -> Option<&str> {
+        self.entries().rfind(|(name, _)| *name == key).map(|(_, it)| it).filter(|it| !it.is_empty())
     }
 
     /// Whether git would send some credentials to any server that asks.

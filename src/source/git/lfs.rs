@@ -1,0 +1,91 @@
+//! Lets git-lfs download the large files of a module, if the user has set it up.
+//!
+//! Git-lfs obeys the file `.lfsconfig` of a repository. Attacks and answers:
+//! - *Settings that run a command or read the disk*: git-lfs works in another directory, whose
+//!   `.lfsconfig` has nothing but the address of a web server.
+//! - *A server that wants the user's logins*: it is judged like any address that others name.
+//! - *Private files for a mirror*: `mirror` never runs git-lfs.
+
+use std::path::Path;
+
+use url::Url;
+
+use super::command::{GitProgram, Input, Reach, Workspace};
+use super::git_access::{is_web, quoted};
+use super::source::GitSource;
+use crate::disk::Boundary;
+use crate::document::CommitId;
+use crate::http::{Access, Purpose, SpecifiedBy};
+use crate::secret::masked_url;
+use crate::source::ModuleFetchError;
+
+/// The settings for a checkout without git-lfs.
+pub(super) const WITHOUT_LFS: [&str; 4] =
+    ["filter.lfs.smudge=", "filter.lfs.clean=", "filter.lfs.process=", "filter.lfs.required=false"];
+
+/// Makes git-lfs fail if it has anything to download.
+const OFFLINE: &str = "lfs.url=file:///not/available/offline";
+
+/// Moves a filter into the clone, which has none of the repository's files.
+const IN_CLONE: &str = r#"cd "$GIT_DIR/.." && export GIT_WORK_TREE="$PWD" || exit;"#;
+
+const ATTRIBUTES_CAP: u64 = 1 << 20;
+
+impl GitProgram {
+    /// Enables git-lfs for the checkout of `commit`, which came from the admitted `source`.
+    pub(super) async fn allow_lfs(
+        &self,
+        workspace: &mut Workspace,
+        source: &GitSource,
+        commit: &CommitId,
+    ) -> Result<(), ModuleFetchError> {
+        if self.http.as_ref().is_some_and(|http| http.rules().purpose() != Purpose::Own) {
+            return Ok(());
+        }
+        let settings = workspace.settings(source).await?;
+        let filters = ["filter.lfs.smudge", "filter.lfs.clean", "filter.lfs.process"].into_iter();
+        let moved = |key| Some(format!("{key}={IN_CLONE} {}", settings.value(key)?));
+        let mut filters: Vec<String> = filters.filter_map(moved).collect();
+        if filters.is_empty() {
+            return Ok(());
+        }
+        let server = server_in(workspace, commit).await;
+        let text = server.as_ref().map(|url| format!("[lfs]\n\turl = {}\n", quoted(url.as_str())));
+        workspace.write_to_clone(".lfsconfig", &text.unwrap_or_default())?;
+        match (&self.http, server) {
+            (None, _) => filters.push(OFFLINE.to_owned()),
+            (Some(http), Some(url))
+                if http.rules().access(SpecifiedBy::Others, &url) < Access::Everything
+                    && source.asked_url().is_none_or(|own| own.origin() != url.origin()) =>
+            {
+                let restricted = self.for_any_server(source, &settings).await?;
+                self.prepare(workspace, &restricted).await?;
+            }
+            (Some(_), _) => {}
+        }
+        workspace.lfs = Some(filters);
+        Ok(())
+    }
+}
+
+/// The web server that the `.lfsconfig` of a commit names.
+async fn server_in(workspace: &Workspace, commit: &CommitId) -> Option<Url> {
+    let blob = format!("--blob={commit}:.lfsconfig");
+    let list =
+        ["config", &blob, "--no-includes", "--get-regexp", r"^(lfs\.|remote\.origin\.lfs)url$"];
+    // Git fails if there is no such file or setting.
+    let listed = workspace.git(Reach::Local, &list, Input::Nothing).await.ok()?;
+    let (_, url) = str::from_utf8(&listed).ok()?.lines().min()?.split_once(' ')?;
+    url.parse().ok().filter(|_| is_web(url))
+}
+
+/// Warns if the files in `dir`, which were written without git-lfs, need it.
+pub(super) fn warn_of_pointers(source: &GitSource, dir: &Path) {
+    let attributes = Boundary::of(dir).read_capped(&dir.join(".gitattributes"), ATTRIBUTES_CAP);
+    if attributes.is_ok_and(|it| String::from_utf8_lossy(&it).contains("filter=lfs")) {
+        let url = masked_url(&source.url);
+        log::warn!(
+            "`{url}` uses git-lfs, but its large files were not downloaded; this needs `git lfs install`, and does not work for mirrors"
+        );
+    }
+}
