@@ -25,6 +25,11 @@ use crate::secret::RedactedUrl;
 const FORMAT_VERSION: &str = "1.0";
 const KNOWN_MAJOR: &str = "1";
 
+/// The memory for one document. A run holds hundreds at once.
+const LARGEST: usize = 1 << 20;
+/// For the texts that errors and reports keep of each package.
+const LONGEST_TEXTS: usize = 4 << 10;
+
 /// What is known of one package.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {
@@ -86,12 +91,6 @@ impl Record {
         format!("{:#}", json!(document))
     }
 
-    /// Refuses a document that needs far more memory than real ones. A run holds hundreds at once.
-    pub fn check_size(document: &[u8]) -> Result<(), JsonDocumentError> {
-        const LARGEST: usize = 1 << 20;
-        if memory_for(document) > LARGEST { Err(TooManyValues.into()) } else { Ok(()) }
-    }
-
     /// The memory that it needs besides its release, which other records may share.
     pub fn own_memory(&self) -> usize {
         memory_for(Self { release: None, ..self.clone() }.render().as_bytes())
@@ -126,7 +125,13 @@ impl RecordReader {
     pub fn read(&mut self, document: &[u8]) -> Result<Record, JsonDocumentError> {
         self.take_room(document)?;
         let document: Document = parse(document)?;
-        check_format_version(&document.format_version)?;
+        let Document { format_version, filename, sha256, h1, verdict, protocols, .. } = &document;
+        if json!([format_version, filename, sha256, h1, verdict, protocols]).to_string().len()
+            > LONGEST_TEXTS
+        {
+            return Err(TooManyValues.into());
+        }
+        check_format_version(format_version)?;
         let release = document.release.map(ReleaseDocument::read).transpose()?;
         Ok(Record {
             sha256: text("sha256", &document.sha256)?,
@@ -165,7 +170,7 @@ impl RecordReader {
     /// Takes room for a document that is read in another way.
     pub fn take_room(&mut self, document: &[u8]) -> Result<(), JsonDocumentError> {
         self.room.take(document)?;
-        Record::check_size(document)
+        if memory_for(document) > LARGEST { Err(TooManyValues.into()) } else { Ok(()) }
     }
 }
 

@@ -18,7 +18,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use crate::address::ProviderAddr;
 use crate::disk::{self, DiskError, FileLock, FileTree, LocalCopy, RootedPath, TempDir, TempFile};
-use crate::document::{JsonDocumentError, PackageId, Record, Verdict};
+use crate::document::{JsonDocumentError, PackageId, Record, RecordReader, Verdict};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::package::{VerifiedPackage, h1_of_directory, inspect};
 use crate::store::archive_hashes::ArchiveHashes;
@@ -385,7 +385,7 @@ impl MirrorStore {
     fn rendered(&self, id: &PackageId, record: &Record) -> Result<(PathBuf, String), StoreError> {
         let path = PathBuf::from(self.layout.record(id, record.sha256));
         let document = record.render();
-        if Record::check_size(document.as_bytes()).is_err() {
+        if RecordReader::default().read(document.as_bytes()).is_err() {
             let error = "the record would be too large";
             let error = io::Error::new(io::ErrorKind::FileTooLarge, error);
             return Err(DiskError::on("write", &self.tree.place(&path))(error).into());

@@ -111,8 +111,10 @@ fn scan(text: &str) -> Option<ModuleVersion> {
     };
     let end = rest.find(|c: char| !(c.is_ascii_digit() || c == '.')).unwrap_or(rest.len());
     let (numbers, pre) = rest.split_at(end);
-    let mut numbers: Vec<u64> =
-        numbers.split('.').map(|digits| digits.parse().ok()).collect::<Option<_>>()?;
+    let mut numbers: Vec<u64> = numbers
+        .split('.')
+        .map(|digits| digits.parse::<i64>().ok()?.try_into().ok())
+        .collect::<Option<_>>()?;
     let written = numbers.len();
     if written > MOST_NUMBERS || !is_prerelease(pre) {
         return None;
@@ -230,6 +232,7 @@ mod tests {
             "1.0.0+",
             "latest",
             "99999999999999999999",
+            "9223372036854775808.0.0",
         ] {
             assert!(text.parse::<ModuleVersion>().is_err(), "{text:?}");
         }

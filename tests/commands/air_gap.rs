@@ -417,7 +417,8 @@ fn disk_leaves_nothing_that_cannot_be_read_again() {
         if path.file_name().unwrap().to_str().unwrap().starts_with("1.1.0") {
             let mut record: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
             // It can be read, but grows when it is written with line breaks.
-            record["protocols"] = vec!["5"; 16_500].into();
+            let keys = record["release"]["signing_keys"].as_array_mut().unwrap();
+            keys.extend(vec![serde_json::json!({ "ascii_armor": "x" }); 1340]);
             fs::write(path, record.to_string()).unwrap();
         }
     }

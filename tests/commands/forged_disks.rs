@@ -339,3 +339,19 @@ fn location_does_not_lead_to_another_archive() {
         assert_ne!(bring(&scene, &[]).code, 0, "{up}");
     }
 }
+
+#[test]
+fn version_that_nothing_proves_does_not_count_as_left() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0");
+    let (scene, net) = (Scene::of([net]), format!("{HOST}/acme/net"));
+    for dir in ["disk", "far"] {
+        scene
+            .run(["mirror", "--to", dir, "--platform", LINUX, "--all-versions", &net])
+            .expect_code(0);
+        let record = only(&scene.cx.work().join(format!("{dir}/{net}/records/1.0.0")), ".json");
+        change(&record, |it| it["release"]["signature"] = "".into());
+    }
+    deny(&scene, &format!("disk/{net}"), &["1.1.0"]);
+    assert_ne!(bring(&scene, &[]).code, 0);
+    assert!(scene.cx.read(&format!("far/{net}/index.json")).contains("1.1.0"));
+}

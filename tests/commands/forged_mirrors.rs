@@ -569,7 +569,21 @@ fn new_machine_does_not_bring_back_what_a_stranger_has_signed() {
 #[test]
 fn record_with_a_flood_of_values_is_refused() {
     let scene = mirrored();
-    scene.edit_record("1.1.0", LINUX, |record| record["protocols"] = vec!["5"; 20_000].into());
+    scene.edit_record("1.1.0", LINUX, |record| record["protocols"] = vec!["5"; 2000].into());
     let outcome = verify(&scene, &[]);
     assert!(outcome.to_string().contains("too many values"), "{outcome}");
+}
+
+#[test]
+fn fix_lists_only_what_the_key_of_the_registry_has_signed() {
+    let mut scene = mirrored();
+    sign_anew(&scene);
+    fs::remove_file(file(&scene, "1.0.0", &format!("{LINUX}.zip"))).unwrap();
+    let download = crate::support::registry::paths::download("acme/net", "1.1.0", LINUX);
+    scene.registry.route(&download, crate::support::Reply::status(404));
+    carry_away(&mut scene);
+    verify(&scene, &["--fix"]).expect_code(10);
+    assert!(
+        !fs::read_to_string(scene.mirrored("net").join("index.json")).unwrap().contains("1.1.0")
+    );
 }

@@ -132,7 +132,11 @@ fn server_block(server: &ArchiveServer, answers: &BTreeMap<String, ArchiveAnswer
             continue;
         }
         let answer = match answer {
-            ArchiveAnswer::File(file) => format!("alias {}", quoted(&format!("{ROOT}/{file}"))),
+            // A client that asks for a page would search the archive for a redirection.
+            ArchiveAnswer::File(file) => format!(
+                "if ($args ~ terraform-get=) {{ return 404; }} alias {}",
+                quoted(&format!("{ROOT}/{file}"))
+            ),
             ArchiveAnswer::SentOn(to) => {
                 format!("add_header X-Terraform-Get {}; return 204", quoted(to))
             }

@@ -64,6 +64,7 @@ mod tests {
         let nginx = far.nginx();
         assert!(nginx.contains("server_name \"~^aaa"), "{nginx}");
         assert!(nginx.contains("location = \"/a$b\"") && nginx.contains("location = \"/a?b\""));
+        assert!(nginx.contains("if ($args ~ terraform-get=) { return 404; } alias"));
         assert!(nginx.lines().all(|line| line.len() < 4096));
     }
 

@@ -14,7 +14,7 @@ use crate::failure::{ExitCode, Failure};
 use crate::ops::PackageFailure;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::run::{Run, registry_sums};
-use crate::store::{KeptPackage, StoreError};
+use crate::store::{KeptPackage, MirrorStore, StoreError};
 
 impl Run<'_> {
     /// Whether the registry names the same signer as the record of a kept package. It is asked if the
@@ -65,7 +65,7 @@ impl Run<'_> {
 
     /// Learns who signs a provider that is new to this machine, if the run has not fetched any package of
     /// it. Otherwise, the records in the mirror would only confirm each other.
-    pub(super) async fn ask_for_signer(&self, addr: &ProviderAddr, kept: &BTreeSet<PackageId>) {
+    async fn ask_for_signer(&self, addr: &ProviderAddr, kept: &BTreeSet<PackageId>) {
         let is_known = !self.store.rules().signers_of(addr).is_empty()
             || !self.key_trust.learnt_of(addr).is_empty();
         let Some(id) = kept.iter().rfind(|id| id.addr == *addr && !is_known) else { return };
@@ -73,6 +73,23 @@ impl Run<'_> {
             Ok(meta) => self.learn(&meta),
             Err(error) => log::info!("cannot find out who signs `{addr}`: {error}"),
         }
+    }
+
+    /// The mirror with the rules for hidden packages that come back: they need a key that this machine
+    /// knows, or else the one with which the source signs the package `asked`.
+    pub(super) async fn store_for_release(
+        &self,
+        addr: &ProviderAddr,
+        asked: Option<&PackageId>,
+    ) -> MirrorStore {
+        let mut rules = self.key_trust.rules(self.store, addr).strict();
+        if let Some(id) = asked.filter(|_| rules.signers_of(addr).is_empty())
+            && let Ok(meta) = self.source.package_meta(id).await
+        {
+            let signer = meta.shasums().and_then(|it| it.sealed.signer());
+            rules = rules.accepting(addr, signer.map(|it| it.fingerprint.clone()).into_iter());
+        }
+        self.store.clone().judged_by(rules.into())
     }
 
     /// Finds the doubted packages of these providers, of which the run has `kept` some.

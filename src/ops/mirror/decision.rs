@@ -21,6 +21,8 @@ pub(in crate::ops) struct Known<V> {
     pub(in crate::ops) met: BTreeSet<V>,
     /// What is denied in the mirror from which this one is filled.
     pub(in crate::ops) elsewhere: BTreeMap<V, Withheld>,
+    /// Versions that the views leave out, because nothing proves them.
+    pub(in crate::ops) unlisted: BTreeSet<V>,
 }
 
 /// What has to change for a provider or module.
@@ -111,7 +113,7 @@ impl<V: Clone + Ord> Decision<V> {
             }
         }
         let Some(reason) = after.filter(Withheld::is_hidden) else {
-            self.left += usize::from(is_there);
+            self.left += usize::from(is_there && !known.unlisted.contains(&version));
             return;
         };
         if is_wanted {

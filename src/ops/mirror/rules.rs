@@ -137,7 +137,12 @@ impl Run<'_> {
             let withheld = store.withheld(&asked)?;
             let shown = store.shown_though_hidden(&asked, &withheld)?;
             let versions = store.versions(&asked)?;
-            Ok::<_, StoreError>(Known { versions, withheld, shown, met, elsewhere })
+            let unlisted = if elsewhere.is_empty() {
+                BTreeSet::new()
+            } else {
+                store.proofs(&asked)?.flawed_versions()
+            };
+            Ok::<_, StoreError>(Known { versions, withheld, shown, met, elsewhere, unlisted })
         });
         let wanted = wanted.packages.iter().filter(|id| id.addr == *addr);
         let wanted = wanted.map(|id| id.version.clone());
@@ -158,14 +163,12 @@ impl Run<'_> {
             self.warn(addr, decision, &BTreeSet::new());
             return Ok(refused);
         }
-        if !self.decide(addr, wanted).await?.release.is_empty() {
-            let kept =
-                wanted.packages.iter().filter(|id| id.addr == *addr && self.store.has_archive(id));
-            self.ask_for_signer(addr, &kept.cloned().collect()).await;
-        }
+        let is_release = !self.decide(addr, wanted).await?.release.is_empty();
+        let asked = wanted.packages.iter().rfind(|id| is_release && id.addr == *addr);
+        let store = self.store_for_release(addr, asked).await;
         let (_turn, lock) = self.lock().await?;
         let mut decision = self.decide(addr, wanted).await?;
-        let (store, changed) = (self.judged_store(addr), addr.clone());
+        let changed = addr.clone();
         let (withhold, release) = (decision.withhold.clone(), decision.release.clone());
         let (lock, unproved) = on_blocking_pool(move || {
             let mut notes = withhold.iter();

@@ -624,7 +624,7 @@ impl Run<'_> {
     }
 
     /// The mirror, judged by what was known of a provider before and by what this run has learned.
-    pub(super) fn judged_store(&self, addr: &ProviderAddr) -> MirrorStore {
+    fn judged_store(&self, addr: &ProviderAddr) -> MirrorStore {
         let rules = self.key_trust.rules(self.store, addr);
         self.store.clone().judged_by(Arc::new(rules))
     }

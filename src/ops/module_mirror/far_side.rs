@@ -501,6 +501,6 @@ fn without_secrets(shown: &str) -> String {
     let Some((address, query)) = shown.split_once('?') else {
         return shown;
     };
-    let open: Vec<_> = query.split('&').filter(|pair| !pair.ends_with("=***")).collect();
+    let open: Vec<_> = query.split('&').filter(|pair| !pair.ends_with("***")).collect();
     if open.is_empty() { address.to_owned() } else { format!("{address}?{}", open.join("&")) }
 }

@@ -21,7 +21,7 @@ use crate::ops::{
     Wish, mirror,
 };
 use crate::source::Source;
-use crate::store::{MirrorStore, PresentCheck, ProviderProofs, StoreError};
+use crate::store::{MirrorStore, PresentCheck, ProviderProofs, SignerFile, StoreError};
 use crate::version::{Prereleases, Version, VersionConstraints};
 
 #[derive(Debug, Clone)]
@@ -52,7 +52,10 @@ pub async fn fix_mirror(
 ) -> Vec<OpError> {
     let (mut failures, mut away) = (Vec::new(), BTreeMap::<ProviderAddr, Vec<PackageId>>::new());
     failures.extend(clear(fetcher, request, found).await.err().map(OpError::Store));
+    // `mirror` writes their views itself, with the keys that their registries use.
+    let mut mirrored = BTreeSet::new();
     for (platforms, wishes) in to_fetch(request, found, &mut failures) {
+        mirrored.extend(wishes.iter().map(|wish| wish.addr.clone()));
         let order = request.order(platforms, wishes);
         let summary = mirror(source, fetcher, &request.store, &order).await;
         for PackageOutcome { id, error, .. } in &summary.packages {
@@ -63,8 +66,10 @@ pub async fn fix_mirror(
         let failed = summary.packages.into_iter().filter_map(|it| it.error);
         failures.extend(failed.chain(summary.failures));
     }
+    mirrored.retain(|addr| !away.contains_key(addr));
     failures.extend(delete_damaged(fetcher, request, away).await.err().map(OpError::Store));
-    failures.extend(write_views(fetcher, request, found).await.err().map(OpError::Store));
+    failures
+        .extend(write_views(fetcher, request, found, &mirrored).await.err().map(OpError::Store));
     failures
 }
 
@@ -195,11 +200,12 @@ fn needs_fetch(kind: FindingKind) -> bool {
     )
 }
 
-/// Writes the views of all providers with a problem.
+/// Writes the views of all providers with a problem, except those that are `done`.
 async fn write_views(
     fetcher: &Fetcher<'_>,
     request: &FixMirrorRequest,
     found: &Verification,
+    done: &BTreeSet<ProviderAddr>,
 ) -> Result<(), StoreError> {
     let mut providers: BTreeSet<&ProviderAddr> =
         found.findings.iter().filter_map(|it| it.subject.addr.as_ref()).collect();
@@ -207,9 +213,14 @@ async fn write_views(
     for finding in found.findings.iter().filter(|it| it.kind == FindingKind::Unreadable) {
         finding.subject.addr.iter().for_each(|addr| _ = providers.remove(addr));
     }
-    for addr in providers {
+    let learnt =
+        request.signers.remembered.as_ref().map(SignerFile::read).transpose()?.unwrap_or_default();
+    for addr in providers.into_iter().filter(|addr| !done.contains(addr)) {
         let _lock = lock_mirror(&request.store, fetcher.reporter).await?;
-        let (store, addr) = (request.store.clone(), addr.clone());
+        let rules = request.store.rules();
+        let is_new = rules.signers_of(addr).is_empty();
+        let rules = rules.accepting(addr, learnt.of(addr).into_iter().filter(|_| is_new));
+        let (store, addr) = (request.store.clone().judged_by(rules.into()), addr.clone());
         on_blocking_pool(move || store.write_views(&addr, &BTreeSet::new())).await?;
     }
     Ok(())
