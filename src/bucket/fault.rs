@@ -158,6 +158,8 @@ pub(super) fn setup_fault(
     error: &object_store::Error,
 ) -> DiskError {
     let cause = error.source().map_or_else(|| error.to_string(), ToString::to_string);
+    // A variable for the path of a key may contain the key itself.
+    let cause = cause.split_once('{').map_or(cause.clone(), |(start, _)| format!("{start}***"));
     let message = format!("its settings in the environment cannot be used: {cause}");
     let advice = ExitCode::Authentication.hint(kind.credentials_hint());
     DiskError::on("open", place)(io::Error::other(RemoteFault { message, advice }))
@@ -209,4 +211,17 @@ fn element<'t>(text: &'t str, name: &str) -> Option<&'t str> {
     let (value, _) = rest.split_once(&format!("</{name}>"))?;
     let line = value.lines().next()?.trim();
     (line.len() < 300 && !line.contains(char::is_control)).then_some(line)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_in_place_of_its_path_is_not_printed() {
+        let source = "cannot open {\"private_key\": \"hunter2\"}".into();
+        let error = object_store::Error::Generic { store: "S3", source };
+        let error = setup_fault(BucketKind::S3, Path::new("b"), &error);
+        assert!(with_causes(&error).ends_with("cannot open ***"));
+    }
 }

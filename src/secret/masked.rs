@@ -59,7 +59,7 @@ pub fn masked_url(url: &str) -> String {
 
 /// Finds the start and the end of the next URL, or of a query without one.
 fn next_url(text: &str) -> Option<(usize, usize)> {
-    let (start, mark) = text.match_indices([':', '?', ';']).find_map(|(at, mark)| {
+    let (start, mark) = text.match_indices([':', '?', ';', '#']).find_map(|(at, mark)| {
         let start = if mark == ":" { name_start(&text[..at]) } else { at };
         let begins =
             if mark == ":" { begins_url(text, start, at) } else { is_pair(&text[at + 1..]) };
@@ -251,12 +251,21 @@ fn masked_pair(pair: &str) -> String {
             let value = if hides_secret { "***" } else { &masked(value) };
             format!("{key}={value}")
         }
-        // A secret without a name can end with `=`, and programs that rewrite a query add one.
-        Some((_, "" | "=" | "%3D" | "%3d")) => "***".to_owned(),
+        // A secret without a name can contain `=`, and programs that rewrite a query add one.
+        Some((key, value)) if !is_key(key) || value.is_empty() || value.starts_with('=') => {
+            "***".to_owned()
+        }
+        Some((_, "%3D" | "%3d")) => "***".to_owned(),
         Some((key, _)) => format!("{key}=***"),
         None if SHOWN_KEYS.contains(&pair) => pair.to_owned(),
         None => "***".to_owned(),
     }
+}
+
+/// Whether the text looks like the name of a value, and not like a part of a token.
+fn is_key(text: &str) -> bool {
+    let is_words = text.chars().all(|c| c.is_ascii_alphabetic() || "-_.".contains(c));
+    text.len() <= if is_words { 32 } else { 8 }
 }
 
 #[cfg(test)]
@@ -275,6 +284,8 @@ mod tests {
             ("https://h/a?archive=zip;sig=x", "https://h/a?archive=***"),
             ("https://h/a;jsessionid=x", "https://h/a;jsessionid=***"),
             ("example.com/a?ref=v1&sshkey=x", "example.com/a?ref=v1&sshkey=***"),
+            ("https://h/a?aHVudGVy1Mg=.x&ab==.x", "https://h/a?***&***"),
+            ("sub#token=x", "sub#token=***"),
             ("//u:p@h/a", "//***@h/a"),
             ("https://token@h/a//b", "https://***@h/a//b"),
             ("git::ssh://git@h/a.git?ref=v1&sshkey=A", "git::ssh://git@h/a.git?ref=v1&sshkey=***"),
