@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
 use url::Url;
@@ -64,6 +64,7 @@ pub(super) struct Context<'e> {
     pub(super) jobs_named: Option<usize>,
     network_use: NetworkUse,
     pub(super) cache: CacheOfRun,
+    cache_dirs: OnceLock<Vec<PathBuf>>,
     patience: Patience,
     /// Which archive names to accept from registries.
     names: FileNames,
@@ -171,6 +172,7 @@ impl<'e> Context<'e> {
             jobs_named: args.jobs.map(NonZeroUsize::get),
             network_use: if args.offline { NetworkUse::Offline } else { NetworkUse::Online },
             cache,
+            cache_dirs: OnceLock::new(),
             patience: Patience::from_environment(environment),
             names: file_names(args, environment),
             revocations: Revocations::default(),
@@ -214,7 +216,18 @@ impl<'e> Context<'e> {
         root.locks_dir.take_if(|dir| self.checkout.link_on_way_to(dir).is_some());
         let home = home_dir(self.environment);
         let root = if self.is_recursive { root.below(&self.dir, home.as_deref()) } else { root };
-        root.without(self.cache.dir()).with_variables(self.variables.clone())
+        root.without(self.cache_dirs()).with_variables(self.variables.clone())
+    }
+
+    /// The package cache and the plugin caches, as far as they are in the checkout.
+    pub(super) fn cache_dirs(&self) -> &[PathBuf] {
+        self.cache_dirs.get_or_init(|| {
+            let plugins =
+                Tool::ALL.into_iter().filter_map(|it| self.cli_config_of(it).plugin_cache_dir);
+            let dirs =
+                plugins.map(|dir| self.dir.join(dir)).chain(self.cache.dir().map(Path::to_owned));
+            dirs.filter(|dir| self.checkout.contains(dir)).collect()
+        })
     }
 
     /// Parses a provider address from an argument.

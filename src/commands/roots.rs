@@ -125,6 +125,7 @@ pub(super) async fn below(
         context.usual_tool,
         context.environment,
         &context.excluded,
+        context.cache_dirs(),
     )
     .await?;
     for pattern in &found.unmatched {

@@ -40,7 +40,7 @@ use crate::config::scan::{
     CallSource, Declarations, ModuleCall, ModuleKind, ModuleScan, ParsedModule, ScanError,
 };
 use crate::config::values::{Files, Given, Inputs, Withheld};
-use crate::disk::{self, Boundary, SafePath};
+use crate::disk::{self, Boundary, BoundaryError, SafePath};
 use crate::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
 use ancestor::Ancestor;
@@ -358,7 +358,7 @@ impl ModuleWalk {
     fn own_boundary(&self, dir: &str) -> Option<Boundary> {
         let repository = self.repository.as_ref()?;
         let dir = self.root_dir.join(dir);
-        let is_inside = repository.resolve(&dir).is_ok();
+        let is_inside = !matches!(repository.resolve(&dir), Err(BoundaryError::Outside { .. }));
         let elsewhere = || Boundary::of(&dir).like(repository.clone());
         Some(if is_inside { repository.clone() } else { elsewhere() })
     }

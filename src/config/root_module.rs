@@ -103,11 +103,11 @@ impl RootModule {
         }
     }
 
-    /// Closes a directory with packages, which configuration must not read even if it is in the
+    /// Closes directories with packages, which configuration must not read even if they are in the
     /// repository.
     #[must_use]
-    pub fn without(mut self, closed: Option<&Path>) -> Self {
-        self.repository = self.repository.without(closed.map(Path::to_owned));
+    pub fn without(mut self, closed: &[PathBuf]) -> Self {
+        self.repository = self.repository.without(closed.to_vec());
         self
     }
 

@@ -43,6 +43,8 @@ pub struct RootModuleSearch {
     pub tool: ToolChoice,
     /// The data directory: one for all root modules, or relative to each. It is not searched.
     pub data_dir: PathBuf,
+    /// Other directories in which `install` puts packages.
+    pub caches: Vec<PathBuf>,
     /// Directories that are not searched.
     pub excluded: Vec<DirPattern>,
 }
@@ -213,7 +215,7 @@ impl<'s> Walk<'s> {
             };
             self.to_visit.extend(names.dirs.iter().map(below));
             for name in &names.links {
-                match linked(&dir, place.relative.join(name), &self.search.data_dir) {
+                match linked(&dir, place.relative.join(name), self.search) {
                     Ok(found) => self.links.extend(found),
                     Err(error) => {
                         self.skipped.push(SkippedDirectory::Unreadable(error));
@@ -311,13 +313,20 @@ fn choose_tools(roots: &mut [FoundRootModule]) {
 }
 
 /// The directory behind a link in `dir`, or `None` if the link is broken.
-fn linked(dir: &Path, relative: PathBuf, data_dir: &Path) -> Result<Option<Place>, DiskError> {
+fn linked(
+    dir: &Path,
+    relative: PathBuf,
+    search: &RootModuleSearch,
+) -> Result<Option<Place>, DiskError> {
     let link = dir.join(relative.file_name().unwrap_or_default());
     let Way { target: real, turns } = Way::of(&link).map_err(DiskError::on("read", &link))?;
-    let modules = Path::new(data_dir.file_name().unwrap_or_default()).join("modules");
-    if turns.iter().chain([&real]).flat_map(|it| it.ancestors()).any(|it| it.ends_with(&modules)) {
+    let data_dir = Path::new(search.data_dir.file_name().unwrap_or_default());
+    let mut replaced = vec![data_dir.join("modules"), data_dir.join("providers")];
+    replaced.extend(search.caches.iter().flat_map(|dir| Way::of(dir)).map(|way| way.target));
+    let is_replaced = |dir: &Path| replaced.iter().any(|it| dir.ends_with(it));
+    if turns.iter().chain([&real]).flat_map(|it| it.ancestors()).any(is_replaced) {
         let error =
-            io::Error::other("it leads into an installed module, which `install` may replace");
+            io::Error::other("it leads into an installed package, which `install` may replace");
         return Err(DiskError::on("follow", &link)(error));
     }
     if !real.is_dir() {

@@ -138,10 +138,6 @@ impl Boundary {
     /// or through a directory with internal data.
     pub fn resolve(&self, path: &Path) -> Result<PathBuf, BoundaryError> {
         let Way { target, turns } = Way::of(path)?;
-        if !target.starts_with(&self.dir) {
-            let boundary = self.dir.clone();
-            return Err(BoundaryError::Outside { target, boundary });
-        }
         if self.below(&target).components().count() > DEEPEST {
             return Err(BoundaryError::TooDeep { boundary: self.dir.clone() });
         }
@@ -150,6 +146,10 @@ impl Boundary {
             if !closed.all(|(dir, depth)| Self::is_own(path, place, dir, depth)) {
                 return Err(BoundaryError::Closed { target: place.clone() });
             }
+        }
+        if !target.starts_with(&self.dir) {
+            let boundary = self.dir.clone();
+            return Err(BoundaryError::Outside { target, boundary });
         }
         if is_state(&target) && !is_state(path) && path.is_symlink() {
             return Err(BoundaryError::Closed { target });

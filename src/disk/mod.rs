@@ -76,7 +76,7 @@ pub use lock::{FileLock, stop_waiting};
 pub use partial::{digest_of_partial, partial_name};
 pub use place::{Placement, copy_into, link_tree, place_tree};
 pub use private_dir::{StickyBit, close_dir, create_private_dir_all, is_written_by_others};
-pub use read::read_capped;
+pub use read::{read_capped, read_own};
 pub use read_buffer::{AlignedReader, ReadBuffer};
 pub use record_lock::RecordLock;
 pub use resolve::resolve_links;

@@ -4,7 +4,7 @@ use std::fs::{File, Metadata};
 use std::io::{self, Read};
 use std::path::Path;
 
-use crate::disk::DiskError;
+use crate::disk::{DiskError, system};
 
 /// The directories of system devices and of the shell's own pipes (`<(COMMAND)`).
 const OF_THE_SYSTEM: [&str; 2] = ["/dev", "/proc"];
@@ -15,6 +15,15 @@ const OF_THE_SYSTEM: [&str; 2] = ["/dev", "/proc"];
 /// place of a file to make the read wait forever.
 pub fn read_capped(path: &Path, cap: u64) -> Result<Vec<u8>, DiskError> {
     read(path, cap).map_err(DiskError::on("read", path))
+}
+
+/// Like [`read_capped`], but fails if another user may have written the file or chosen its name.
+pub fn read_own(path: &Path, cap: u64) -> Result<Vec<u8>, DiskError> {
+    let is_foreign = |it: Metadata| it.is_symlink() || system::is_anothers(&it);
+    if path.ancestors().take(2).any(|it| it.symlink_metadata().is_ok_and(is_foreign)) {
+        return Err(DiskError::on("trust", path)(io::Error::other("others could have written it")));
+    }
+    read_capped(path, cap)
 }
 
 /// Checks a file before reading. Reading a pipe or device that was put in place of a file might
@@ -91,5 +100,18 @@ mod tests {
         let error = read_capped(&root.path().join("none"), 1).unwrap_err();
         assert_eq!(error.path, root.path().join("none"));
         assert_eq!(error.source.kind(), io::ErrorKind::NotFound);
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_file_of_another_user_or_behind_a_link_is_not_ones_own() {
+        let root = tempfile::tempdir().unwrap();
+        let file = root.path().join("file");
+        std::fs::write(&file, "").unwrap();
+        std::os::unix::fs::symlink(".", root.path().join("link")).unwrap();
+        assert!(read_own(&file, 1).is_ok() && read_own(&root.path().join("link/file"), 1).is_err());
+        // Only the administrator can give files away.
+        let is_given = std::os::unix::fs::chown(&file, Some(65534), None).is_ok();
+        assert_eq!(read_own(&file, 1).is_err(), is_given);
     }
 }

@@ -11,7 +11,7 @@ use std::io;
 use std::ops::Deref;
 use std::path::{Component, Path, PathBuf};
 
-use crate::disk::{DiskError, StickyBit, system};
+use crate::disk::{DiskError, StickyBit, Way, system};
 
 /// A symbolic link on the way to a file.
 #[derive(Debug, thiserror::Error)]
@@ -128,14 +128,23 @@ impl RootedPath {
     /// Fails if a directory on the way to the path is open to other users, who could exchange what is in
     /// it.
     pub fn refuse_foreign_ways(&self) -> Result<(), DiskError> {
-        let root = fs::canonicalize(&self.root).map_err(DiskError::on("access", &self.root))?;
+        let way = Way::of(&self.root).map_err(DiskError::on("access", &self.root))?;
         let is_open = |dir: &Path| {
-            dir.metadata().map_or(true, |it| system::is_open_to_others(&it, StickyBit::Suffices))
+            let is_open = |it| {
+                system::is_open_to_others(&it, StickyBit::Suffices)
+                    || system::is_open_by_list(dir, &it)
+            };
+            dir.metadata().map_or(true, is_open)
         };
-        if let Some(open) = root.ancestors().skip(1).find(|dir| is_open(dir)) {
+        let is_foreign_link = |path: &Path| {
+            path.symlink_metadata().is_ok_and(|it| it.is_symlink() && system::is_anothers(&it))
+        };
+        let mut above =
+            [&self.root, &way.target].into_iter().chain(&way.turns).flat_map(|it| it.ancestors());
+        if let Some(open) = above.find(|dir| is_open(dir) || is_foreign_link(dir)) {
             return Err(DiskError::on("trust", open)(exchangeable()));
         }
-        for dir in [self.root.clone()].into_iter().chain(self.ways()?) {
+        for dir in [way.target.clone()].into_iter().chain(self.ways()?) {
             let metadata = fs::symlink_metadata(&dir).map_err(DiskError::on("access", &dir))?;
             if system::is_anothers(&metadata) || is_open(&dir) {
                 return Err(DiskError::on("trust", &dir)(exchangeable()));

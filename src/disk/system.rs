@@ -323,6 +323,19 @@ pub(super) fn is_open_to_others(_found: &std::fs::Metadata, _sticky: StickyBit) 
     false
 }
 
+/// Whether an access control list may let others write. A directory inherits one from its parent.
+#[cfg(target_os = "linux")]
+pub(super) fn is_open_by_list(path: &Path, found: &std::fs::Metadata) -> bool {
+    // With a list, the group's bits are the most that it allows.
+    identity(found).mode & 0o020 != 0
+        && rustix::fs::getxattr(path, "system.posix_acl_access", &mut [0_u8; 0]).is_ok()
+}
+
+#[cfg(not(target_os = "linux"))]
+pub(super) fn is_open_by_list(_path: &Path, _found: &std::fs::Metadata) -> bool {
+    false
+}
+
 /// Makes a new file accessible only to its owner.
 #[cfg(unix)]
 pub(super) fn owners_alone(options: &mut std::fs::OpenOptions) {

@@ -329,7 +329,7 @@ impl ModuleCache {
     }
 
     fn record(&self, key: ModuleKey, identity: &PackageIdentity) -> Option<ModuleCacheRecord> {
-        let bytes = disk::read_capped(&self.record_path(key, identity), RECORD_CAP).ok()?;
+        let bytes = self.cache.read(&self.record_path(key, identity), RECORD_CAP)?;
         ModuleCacheRecord::parse(&bytes).filter(|record| record.identity == *identity)
     }
 

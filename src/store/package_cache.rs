@@ -101,6 +101,11 @@ impl CachedFacts {
 }
 
 impl PackageCache {
+    /// Reads a record. Those of a private cache are trusted, and the cache may have been open before.
+    pub(super) fn read(&self, path: &Path, cap: u64) -> Option<Vec<u8>> {
+        if self.is_shared() { disk::read_capped(path, cap) } else { disk::read_own(path, cap) }.ok()
+    }
+
     /// Opens the cache in `dir`, and creates it if it is missing.
     pub fn open(dir: impl Into<PathBuf>) -> Result<Self, StoreError> {
         let layout = CacheLayout::new(dir.into());
@@ -340,7 +345,7 @@ impl PackageCache {
     /// The record of an archive, trusted or not. A record that is damaged or about another archive
     /// is ignored.
     pub(super) fn written_record(&self, digest: Sha256Digest) -> Option<CacheRecord> {
-        let bytes = disk::read_capped(&self.layout.record(digest), RECORD_CAP).ok()?;
+        let bytes = self.read(&self.layout.record(digest), RECORD_CAP)?;
         CacheRecord::parse(&bytes).filter(|record| record.digest == digest)
     }
 

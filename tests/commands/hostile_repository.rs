@@ -357,8 +357,13 @@ fn configuration_that_may_differ_when_the_tools_run_fails_a_check() {
         ("terraform.tfstate", ".terraform/modules/m/later"),
         ("tests", ".terraform/modules/m/later"),
         ("prod", ".terraform/modules/m/later"),
+        ("prod", ".terraform/providers/later"),
+        ("prod", ".plugins/later"),
+        ("x.tf", ".plugins/decoy"),
     ] {
-        let scene = scene();
+        let mut scene = scene();
+        scene.cx.write(".plugins/decoy", "");
+        scene.cx.env("TF_PLUGIN_CACHE_DIR", ".plugins");
         for file in [".git/HEAD", "main.tf", "decoy", ".terraform/modules/m/main.tf"] {
             scene.cx.write(file, "");
         }
@@ -419,4 +424,18 @@ fn links_in_the_repository_are_not_followed_for_settings_that_name_them() {
     assert_eq!(fs::read_dir(victim).unwrap().count(), 1);
     let outcome = scene.install(["--config", "link/secret"]).expect_code(1);
     assert!(!outcome.stderr.contains("hunter2"), "{outcome}");
+}
+
+#[test]
+fn a_source_on_this_disk_reveals_no_other_files() {
+    let scene = scene();
+    let inner = scene.cx.write(".terraform/main.tf", far());
+    scene.cx.write("main.tf", call("m", inner.parent().unwrap().to_str().unwrap()));
+    let outcome = scene.install([]).expect_code(1);
+    assert!(outcome.stderr.contains("may contain secrets"), "{outcome}");
+    let (secret, wrong) = (scene.cx.write("../secret", "hunter2"), "0".repeat(32));
+    let source = format!("file://{}?archive=zip&checksum=md5:{wrong}", secret.display());
+    scene.cx.write("main.tf", call("m", &source));
+    let outcome = scene.install([]);
+    assert!(outcome.stderr.contains("cannot unpack the package"), "{outcome}");
 }

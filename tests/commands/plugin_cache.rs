@@ -522,3 +522,15 @@ fn many_at_once_share_one_plugin_cache() {
         }
     }
 }
+
+#[test]
+fn nothing_links_through_a_link_that_others_can_exchange() {
+    let mut scene = warm();
+    let open = scene.cx.path("open");
+    fs::create_dir(&open).unwrap();
+    fs::set_permissions(&open, fs::Permissions::from_mode(0o777)).unwrap();
+    std::os::unix::fs::symlink(plugins(&scene), open.join("link")).unwrap();
+    scene.cx.env("TF_PLUGIN_CACHE_DIR", open.join("link"));
+    scene.install_in("b", ["--locked"]).expect_code(0);
+    assert!(!place(&scene, "b").is_symlink());
+}

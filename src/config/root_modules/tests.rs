@@ -29,7 +29,13 @@ impl Tree {
 
     fn search(&self, tool: ToolChoice, data_dir: &str) -> RootModuleSearch {
         let top = self.top.path().to_owned();
-        RootModuleSearch { top, tool, data_dir: data_dir.into(), excluded: Vec::new() }
+        RootModuleSearch {
+            top,
+            tool,
+            data_dir: data_dir.into(),
+            excluded: Vec::new(),
+            caches: Vec::new(),
+        }
     }
 
     fn names(&self) -> Vec<String> {

@@ -85,7 +85,7 @@ impl fmt::Display for Problem {
 pub(super) const CONSTRAINT_NOT_TEXT: &str = "a version constraint must be a constant string";
 
 /// Explains which links are followed in the user's own modules.
-pub(in crate::config) const LINKS: &str = "links are only followed within the repository, which is the nearest directory with `.git`, or without one, within the current directory or the one given with `--chdir`";
+pub(in crate::config) const LINKS: &str = "links are only followed within the repository, which is the nearest directory with `.git`, or without one, within the current directory or the one given with `--chdir`; without `.git`, use `--recursive` in the top directory";
 
 #[derive(Debug, thiserror::Error)]
 pub enum ScanError {

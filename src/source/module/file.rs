@@ -4,10 +4,14 @@
 use std::path::PathBuf;
 
 use crate::address::{ModuleSource, Tool, query_pairs};
+use crate::disk::{self, RootedPath};
 use crate::failure::ExitCode;
-use crate::package::{ChecksumSource, FormatChoice, ModuleChecksum, ModuleFormat};
+use crate::hash::Sha256Digest;
+use crate::package::{
+    ChecksumSource, FormatChoice, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module,
+};
 use crate::source::ModuleFetchError;
-use crate::source::module::http::CheckedArchive;
+use crate::source::module::http::{CheckedArchive, check_bytes};
 
 #[derive(Debug)]
 pub(super) enum LocalContent {
@@ -66,4 +70,15 @@ fn archive(
         return Err(ModuleFetchError::NoLocal { path });
     }
     Ok(LocalContent::Archive(CheckedArchive { path, format, checksum }))
+}
+
+/// Compares the checksum only after unpacking. A source can name any file, and the error has its digest.
+pub(super) fn unpack(
+    archive: &CheckedArchive,
+    dest: &RootedPath,
+    limits: ModuleLimits,
+) -> Result<Sha256Digest, ModuleFetchError> {
+    unpack_module(&archive.path, archive.format, dest, limits)?;
+    check_bytes(&archive.path, archive.checksum.as_ref())?;
+    Ok(disk::sha256(&archive.path)?)
 }

@@ -174,7 +174,7 @@ impl ModuleGetter {
             LocalContent::Directory(dir) => Ok(GotModule::Link(dir)),
             LocalContent::Archive(archive) => {
                 let (dest, limits) = (dest.to_owned(), self.limits);
-                let unpack = move || http::unpack_checked(&archive, &dest, limits);
+                let unpack = move || file::unpack(&archive, &dest, limits);
                 let digest = on_blocking_pool(unpack).await?;
                 Ok(GotModule::Files(PackageIdentity::Archive(digest)))
             }

@@ -304,7 +304,7 @@ impl Request {
 
 /// Checks an archive, unpacks it into the empty directory `dest`, and returns the archive's digest.
 /// Blocks.
-pub(super) fn unpack_checked(
+fn unpack_checked(
     archive: &CheckedArchive,
     dest: &RootedPath,
     limits: ModuleLimits,
@@ -314,7 +314,10 @@ pub(super) fn unpack_checked(
     Ok(disk::sha256(&archive.path)?)
 }
 
-fn check_bytes(path: &Path, expected: Option<&ModuleChecksum>) -> Result<(), ModuleFetchError> {
+pub(super) fn check_bytes(
+    path: &Path,
+    expected: Option<&ModuleChecksum>,
+) -> Result<(), ModuleFetchError> {
     let Some(expected) = expected else {
         return Ok(());
     };
