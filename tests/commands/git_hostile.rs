@@ -575,3 +575,14 @@ fn no_submodule_is_fetched_offline() {
     assert_eq!(scene.requests(), [""; 0]);
     scene.install("a", []).expect_code(0);
 }
+
+#[test]
+fn the_list_of_submodules_includes_no_file_of_this_machine() {
+    let scene = ModuleScene::new();
+    fs::write(scene.scene.cx.home().join("private"), "[not valid").unwrap();
+    let repository = scene.repository("net");
+    add_submodule(&repository, "sub", "", &"1".repeat(40));
+    repository.commit([("main.tf", ""), (".gitmodules", "[include]\npath = ~/private\n")], "v1");
+    scene.root("a", [("x", &repository.url)]);
+    scene.install("a", []).expect_code(0);
+}

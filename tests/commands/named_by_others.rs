@@ -318,6 +318,8 @@ fn git_logins_for_any_host_go_to_no_host_that_others_name() {
     for settings in [
         header,
         "[includeIf \"gitdir:~/x/\"]\npath = x\n[includeIf \"hasconfig:remote.*.url:**/private/**\"]\npath = header\n",
+        "[includeIf \"onbranch:**\"]\npath = header\n",
+        "[credential \"https://\"]\nhelper = \"!echo username=ci; echo password=hunter2; true\"\n",
         "[credential]\nhelper = \"!echo username=ci; echo password=hunter2; true\"\n",
         "[url \"https://ci:hunter2@\"]\ninsteadOf = https://\n",
     ] {

@@ -146,7 +146,7 @@ impl GitProgram {
             source.by == SpecifiedBy::Others && url.scheme().starts_with("http");
         let asked_at = is_spelled_by_others.then(|| url.to_string()).or(source.asked_at);
         let source = GitSource { asked_at, ..source };
-        let settings = self.workspace(None).await?.settings(&source).await?;
+        let settings = self.settings_for(&source).await?;
         let replacement = settings.replace(source.address())?;
         let (source, url, replacement) = match replacement {
             Some(it) if !it.names_server && is_web(&it.address) => {

@@ -85,7 +85,7 @@ pub(super) fn warn_of_pointers(source: &GitSource, dir: &Path) {
     if attributes.is_ok_and(|it| String::from_utf8_lossy(&it).contains("filter=lfs")) {
         let url = masked_url(&source.url);
         log::warn!(
-            "`{url}` uses git-lfs, but its large files were not downloaded; this needs `git lfs install`, and does not work for mirrors"
+            "`{url}` uses git-lfs, but its large files were not downloaded; `mirror` never does that, and other commands need `git lfs install`"
         );
     }
 }

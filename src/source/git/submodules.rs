@@ -26,7 +26,7 @@ impl Repository {
         commit: &CommitId,
     ) -> Result<BTreeMap<String, String>, ModuleFetchError> {
         let blob = format!("--blob={commit}:.gitmodules");
-        let arguments = ["config", &blob, "--null", "--list"];
+        let arguments = ["config", &blob, "--no-includes", "--null", "--list"];
         let listed = self.workspace.git(Reach::Local, &arguments, Input::Nothing);
         Ok(urls_by_path(&String::from_utf8_lossy(&listed.await?)))
     }

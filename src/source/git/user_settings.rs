@@ -2,7 +2,7 @@
 
 use url::Url;
 
-use super::command::{Input, Reach, Workspace};
+use super::command::{GitProgram, Input, Reach, Workspace};
 use super::git_access::ALIAS;
 use super::source::GitSource;
 use crate::http::place_of;
@@ -17,6 +17,23 @@ pub(super) struct Replacement {
     /// Whether the setting names the server. One such as `url.https://.insteadOf` leaves it to the
     /// author of the address.
     pub(super) names_server: bool,
+}
+
+impl GitProgram {
+    /// The settings that git will have when it clones `source`.
+    pub(super) async fn settings_for(
+        &self,
+        source: &GitSource,
+    ) -> Result<UserSettings, ModuleFetchError> {
+        let workspace = self.workspace(None).await?;
+        let settings = workspace.settings(source).await?;
+        if !settings.entries().any(|(key, _)| key.starts_with("includeif.")) {
+            return Ok(settings);
+        }
+        // Most conditions are only met in a repository.
+        workspace.git(Reach::Local, &["init", "--quiet", "--template="], Input::Nothing).await?;
+        workspace.settings(source).await
+    }
 }
 
 impl Workspace {
@@ -43,11 +60,11 @@ impl UserSettings {
 
     /// Whether git would send some credentials to any server that asks.
     pub(super) fn have_login_for_any_host(&self) -> bool {
-        self.entries().any(|(key, value)| match key {
-            "http.extraheader" | "http.sslcert" => !value.is_empty(),
+        self.entries().any(|(key, value)| match for_any_host(key) {
+            Some(("http", "extraheader" | "sslcert")) => !value.is_empty(),
             // CI jobs often have a line of shell that prints the password.
-            "credential.helper" => value.contains("password="),
-            _ => false,
+            Some(("credential", "helper")) => value.contains("password="),
+            Some(_) | None => false,
         })
     }
 
@@ -74,6 +91,15 @@ impl UserSettings {
         let server = |text: &str| place_of(&Url::parse(text).ok()?);
         Ok(Some(Replacement { names_server: server(base) == server(&address), address }))
     }
+}
+
+/// The section and name of a setting, unless a URL between them limits it to some hosts.
+fn for_any_host(key: &str) -> Option<(&str, &str)> {
+    let (section, rest) = key.split_once('.')?;
+    let (url, name) = rest.rsplit_once('.').unwrap_or(("", rest));
+    let authority = url.split_once("://").map_or(url, |(_, rest)| rest).split('/').next()?;
+    let host = authority.rsplit('@').next()?.split(':').next()?;
+    (host.is_empty() || host.ends_with('*')).then_some((section, name))
 }
 
 #[cfg(test)]
