@@ -91,6 +91,13 @@ impl Record {
         format!("{:#}", json!(document))
     }
 
+    /// Refuses texts that are far longer than real ones.
+    pub fn of_bounded_size(self) -> Result<Self, JsonDocumentError> {
+        let h1 = self.h1.as_ref().map(PackageHash::as_str);
+        let texts = json!([self.filename, h1, self.verdict, self.protocols]).to_string();
+        if texts.len() > LONGEST_TEXTS { Err(TooManyValues.into()) } else { Ok(self) }
+    }
+
     /// The memory that it needs besides its release, which other records may share.
     pub fn own_memory(&self) -> usize {
         memory_for(Self { release: None, ..self.clone() }.render().as_bytes())
@@ -125,15 +132,9 @@ impl RecordReader {
     pub fn read(&mut self, document: &[u8]) -> Result<Record, JsonDocumentError> {
         self.take_room(document)?;
         let document: Document = parse(document)?;
-        let Document { format_version, filename, sha256, h1, verdict, protocols, .. } = &document;
-        if json!([format_version, filename, sha256, h1, verdict, protocols]).to_string().len()
-            > LONGEST_TEXTS
-        {
-            return Err(TooManyValues.into());
-        }
-        check_format_version(format_version)?;
+        check_format_version(&document.format_version)?;
         let release = document.release.map(ReleaseDocument::read).transpose()?;
-        Ok(Record {
+        Record {
             sha256: text("sha256", &document.sha256)?,
             h1: document.h1.map(|h1| text("h1", &h1)).transpose()?,
             release: release.map(|release| self.shared(release)),
@@ -144,7 +145,8 @@ impl RecordReader {
             download_url: document.download_url,
             mirrored_at: document.mirrored_at,
             signed_at: document.signed_at,
-        })
+        }
+        .of_bounded_size()
     }
 
     /// Whether the records need more memory than those of most providers.
@@ -236,7 +238,7 @@ impl ReleaseDocument {
 pub(super) fn parse<'d, T: Deserialize<'d>>(document: &'d [u8]) -> Result<T, JsonDocumentError> {
     serde_json::from_slice(document).map_err(|source| {
         if source.is_data() {
-            JsonDocumentError::Unexpected { source }
+            JsonDocumentError::Unexpected { source: serde::de::Error::custom(shortened(&source)) }
         } else {
             JsonDocumentError::Syntax { source }
         }
@@ -247,7 +249,7 @@ pub(super) fn parse<'d, T: Deserialize<'d>>(document: &'d [u8]) -> Result<T, Jso
 pub(super) fn check_format_version(found: &str) -> Result<(), JsonDocumentError> {
     match found.split_once('.') {
         Some((KNOWN_MAJOR, _)) => Ok(()),
-        _ => Err(JsonDocumentError::FormatVersion { found: found.to_owned() }),
+        _ => Err(JsonDocumentError::FormatVersion { found: shortened(&found) }),
     }
 }
 
@@ -258,11 +260,13 @@ where
     text.parse().map_err(|error| invalid(place, error))
 }
 
-fn invalid(
-    place: &str,
-    source: impl std::error::Error + Send + Sync + 'static,
-) -> JsonDocumentError {
-    JsonDocumentError::Invalid { place: place.to_owned(), source: Box::new(source) }
+fn invalid(place: &str, source: impl std::error::Error) -> JsonDocumentError {
+    JsonDocumentError::Invalid { place: place.to_owned(), source: shortened(&source).into() }
+}
+
+/// Errors quote values, and a run keeps an error for each record.
+fn shortened(text: &impl ToString) -> String {
+    text.to_string().chars().take(300).collect()
 }
 
 #[cfg(test)]
@@ -325,5 +329,16 @@ mod tests {
         assert_eq!(refused(&digest), "`sha256` is invalid");
         let verdict = good.replace("\"signed\"", "\"perfect\"");
         assert_eq!(refused(&verdict), "the document has other members than expected");
+    }
+
+    #[test]
+    fn errors_do_not_keep_long_values() {
+        for member in ["size", "sha256", "format_version"] {
+            let mut document: serde_json::Value =
+                serde_json::from_str(&record(1).render()).unwrap();
+            document[member] = "x".repeat(100_000).into();
+            let error = RecordReader::default().read(document.to_string().as_bytes()).unwrap_err();
+            assert!(format!("{error:?}").len() < 1000, "{member}");
+        }
     }
 }

@@ -160,7 +160,9 @@ fn evidence_of(
         shasums: read(&layout.shasums(addr, version))?,
         signature: read(&layout.signature(addr, version))?,
     };
-    let records = files.records(reader);
+    let bounded = |(platform, record): (_, Record)| Ok((platform, record.of_bounded_size()?));
+    let records: Result<Vec<_>, _> =
+        files.records(reader).and_then(|all| all.into_iter().map(bounded).collect());
     let records =
         records.map_err(|source| StoreError::Document { path: tree.place(&path), source })?;
     let document = tree.read(&layout.version_document(addr, version), RECORD_CAP);

@@ -310,8 +310,12 @@ fn redirection_on_a_disk_leads_to_no_new_host() {
     let name = format!("{}.bin.evidence.json", zh(b"/page").trim_start_matches("zh:"));
     let evidence = only(&scene.cx.work().join("disk/archives"), &name);
     let disguised = archive.replace("//", &format!("//{OTHER}$@"));
-    for (location, code) in [(format!("https://{OTHER}/x.zip"), 10), (disguised, 10), (archive, 0)]
-    {
+    for (location, code) in [
+        (format!("https://{OTHER}/x.zip"), 10),
+        (disguised, 10),
+        (format!("file::{archive}"), 10),
+        (archive, 0),
+    ] {
         change(&evidence, |it| it["location"] = location.as_str().into());
         bring(&scene, &[]).expect_code(code);
     }
