@@ -159,7 +159,10 @@ fn long_option(args: &[OsString]) -> Option<String> {
         let name = name.split('=').next().unwrap_or_default();
         name.len() > 1 && has_option(&command, name)
     });
-    options.next().map(|option| format!("use two hyphens: `-{option}`"))
+    let option = options.next()?;
+    // The value of a variable may be a secret.
+    let option = if option.starts_with("-var=") { "-var=NAME=VALUE" } else { &option };
+    Some(format!("use two hyphens: `-{option}`"))
 }
 
 fn has_option(command: &Command, name: &str) -> bool {

@@ -252,10 +252,13 @@ fn masked_pair(pair: &str) -> String {
             format!("{key}={value}")
         }
         // A secret without a name can contain `=`, and programs that rewrite a query add one.
-        Some((key, value)) if !is_key(key) || value.is_empty() || value.starts_with('=') => {
+        Some((key, value))
+            if !is_key(key)
+                || value.is_empty()
+                || ["=", "%3D"].iter().any(|it| value.starts_with(it)) =>
+        {
             "***".to_owned()
         }
-        Some((_, "%3D" | "%3d")) => "***".to_owned(),
         Some((key, _)) => format!("{key}=***"),
         None if SHOWN_KEYS.contains(&pair) => pair.to_owned(),
         None => "***".to_owned(),
@@ -284,7 +287,7 @@ mod tests {
             ("https://h/a?archive=zip;sig=x", "https://h/a?archive=***"),
             ("https://h/a;jsessionid=x", "https://h/a;jsessionid=***"),
             ("example.com/a?ref=v1&sshkey=x", "example.com/a?ref=v1&sshkey=***"),
-            ("https://h/a?aHVudGVy1Mg=.x&ab==.x", "https://h/a?***&***"),
+            ("https://h/a?aHVudGVy1Mg=.x&ab=%3D.x", "https://h/a?***&***"),
             ("sub#token=x", "sub#token=***"),
             ("//u:p@h/a", "//***@h/a"),
             ("https://token@h/a//b", "https://***@h/a//b"),

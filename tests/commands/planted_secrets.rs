@@ -120,7 +120,7 @@ fn no_secret_is_shown_or_left_anywhere() {
     let mut run = |arguments: &[&str], code: Option<i32>| {
         let outcome = scene.cx.run(arguments);
         assert_eq!(Some(outcome.code), code.or(Some(outcome.code)), "{outcome}");
-        shown.push(format!("{arguments:?}\n{outcome}\n"));
+        shown.push(format!("{outcome}\n"));
     };
     for root in ["root", "bad"] {
         let code = (root == "root").then_some(0);
@@ -147,6 +147,7 @@ fn no_secret_is_shown_or_left_anywhere() {
             run(&[command, &[output]].concat(), Some(0));
         }
     }
+    run(&["install", &format!("-var=token={TOKEN}")], Some(2));
     for command in ["login", "logout"] {
         run(&[command, "-vv", HOST], None);
     }
