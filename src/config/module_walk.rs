@@ -458,8 +458,8 @@ impl ModuleWalk {
     fn local_dir(&self, caller: &Ancestor, path: &str) -> Result<String, ModuleProblem> {
         let joined = clean_path(&format!("{}/{path}", caller.dir));
         let dir = self.root_dir.join(&joined);
-        let resolved = disk::resolve_links(&self.root_dir, &joined);
-        let resolved = resolved.ok().filter(|_| disk::real_path(&dir).is_ok_and(|it| it.is_dir()));
+        let real = disk::real_path(&dir).ok().filter(|it| it.is_dir());
+        let resolved = real.and_then(|_| disk::resolve_links(&self.root_dir, &joined).ok());
         let Some(resolved) = resolved else {
             return Err(ModuleProblem::NoDirectory { dir });
         };

@@ -55,7 +55,7 @@ impl Failure for RootModulesError {
                 let is_linked =
                     |it: &SkippedDirectory| matches!(it, SkippedDirectory::Linked { .. });
                 let hint = "replace the link with the directory";
-                ExitCode::Local.hints(skipped.iter().any(is_linked).then_some(hint))
+                ExitCode::Local.hints(skipped.iter().any(is_linked).then_some(hint).into_iter().chain(["if it has no configuration of yours, skip it with `--exclude GLOB`"]))
             }
         }
     }

@@ -3,9 +3,9 @@
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
-use crate::disk::Way;
 use crate::disk::read::read;
 use crate::disk::system::resolved;
+use crate::disk::{Way, follow_links};
 
 /// A directory that reads never leave, wherever the links in it point: a downloaded package or the
 /// user's repository.
@@ -138,15 +138,10 @@ impl Boundary {
     /// or through a directory with internal data.
     pub fn resolve(&self, path: &Path) -> Result<PathBuf, BoundaryError> {
         let Way { target, turns } = Way::of(path)?;
-        if self.below(&target).components().count() > DEEPEST {
-            return Err(BoundaryError::TooDeep { boundary: self.dir.clone() });
+        for turn in &turns {
+            follow_links(|| self.admit(path, turn))??;
         }
-        for place in turns.iter().chain([&target]) {
-            let mut closed = self.closed_parts(place).into_iter();
-            if !closed.all(|(dir, depth)| Self::is_own(path, place, dir, depth)) {
-                return Err(BoundaryError::Closed { target: place.clone() });
-            }
-        }
+        self.admit(path, &target)?;
         if !target.starts_with(&self.dir) {
             let boundary = self.dir.clone();
             return Err(BoundaryError::Outside { target, boundary });
@@ -156,6 +151,19 @@ impl Boundary {
         }
         path.metadata()?;
         Ok(target)
+    }
+
+    /// Checks a `place` on the way of `path`.
+    fn admit(&self, path: &Path, place: &Path) -> Result<(), BoundaryError> {
+        if self.below(place).components().count() > DEEPEST {
+            return Err(BoundaryError::TooDeep { boundary: self.dir.clone() });
+        }
+        let mut closed = self.closed_parts(place).into_iter();
+        if closed.all(|(dir, depth)| Self::is_own(path, place, dir, depth)) {
+            Ok(())
+        } else {
+            Err(BoundaryError::Closed { target: place.to_owned() })
+        }
     }
 
     /// Whether `path` itself names a package in the directory `closed`, at this depth, and `place` is in

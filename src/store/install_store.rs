@@ -5,6 +5,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use crate::address::ProviderAddr;
 use crate::disk::{self, DiskError, RootedPath, TempDir};
 use crate::document::PackageId;
 use crate::hash::PackageHash;
@@ -77,10 +78,16 @@ impl InstallStore {
     }
 
     pub fn dir(&self, id: &PackageId) -> RootedPath {
-        let addr = &id.addr;
-        let provider =
-            self.root.join(addr.hostname().for_display()).join(addr.namespace()).join(addr.ty());
-        provider.join(id.version.to_string()).join(id.platform.to_string())
+        self.provider_dir(&id.addr).join(id.version.to_string()).join(id.platform.to_string())
+    }
+
+    fn provider_dir(&self, addr: &ProviderAddr) -> RootedPath {
+        self.root.join(addr.hostname().for_display()).join(addr.namespace()).join(addr.ty())
+    }
+
+    /// Whether any package of the provider may be installed.
+    pub fn may_hold(&self, addr: &ProviderAddr) -> bool {
+        self.provider_dir(addr).is_there().unwrap_or(true)
     }
 
     /// Packages in additional directories with equivalent names, from which `terraform` and `tofu`

@@ -433,9 +433,26 @@ fn a_source_on_this_disk_reveals_no_other_files() {
     scene.cx.write("main.tf", call("m", inner.parent().unwrap().to_str().unwrap()));
     let outcome = scene.install([]).expect_code(1);
     assert!(outcome.stderr.contains("may contain secrets"), "{outcome}");
-    let (secret, wrong) = (scene.cx.write("../secret", "hunter2"), "0".repeat(32));
-    let source = format!("file://{}?archive=zip&checksum=md5:{wrong}", secret.display());
+    let mut packed = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+    std::io::Write::write_all(&mut packed, &b"hunter2".repeat(100)).unwrap();
+    let (secret, wrong) = (scene.cx.write("../secret", packed.finish().unwrap()), "0".repeat(32));
+    let source = format!("file://{}?archive=tar.gz&checksum=md5:{wrong}", secret.display());
     scene.cx.write("main.tf", call("m", &source));
     let outcome = scene.install([]);
-    assert!(outcome.stderr.contains("cannot unpack the package"), "{outcome}");
+    assert!(
+        outcome.stderr.contains("cannot unpack") && !outcome.stderr.contains("hunter2"),
+        "{outcome}"
+    );
+}
+
+#[test]
+fn a_provider_that_only_a_remote_state_may_require_is_checked() {
+    let scene = scene();
+    scene.root([("acme/net", "1.0.0")]);
+    scene.install([]).expect_code(0);
+    scene.cx.write("main.tf", "terraform {\n  backend \"http\" {}\n}\n");
+    let planted =
+        scene.cx.write(&format!(".terraform/providers/{HOST}/acme/net/1.0.0/{LINUX}/evil"), "");
+    scene.install(["--locked"]).expect_code(0);
+    assert!(!planted.exists());
 }

@@ -41,7 +41,7 @@ fn entries_stay_while_a_module_is_not_read() {
         &scene.install(["--providers-only"]),
         "code: 0
 --- stdout
-kept 1 provider in [TIME]
+kept 2 providers in [TIME]
 --- stderr
 warning: module `far` from `registry.terraform.io/acme/far/any` is not installed, so providers that only it requires are left out ([TEMP]/place/main.tf:8)
 ",

@@ -72,7 +72,7 @@ fn a_source_without_a_value_stops_nothing_else() {
         &scene.install([]),
         "code: 12
 --- stdout
-1 failure
+kept 1 provider in [TIME], 1 failure
 --- stderr
 error: cannot use module `m` ([TEMP]/place/main.tf:5)
   caused by: its source or version cannot be computed

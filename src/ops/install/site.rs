@@ -22,7 +22,7 @@ use crate::ops::{
     Action, Effect, Fetcher, InstallTreeRequest, Kinds, LockMode, LockedVersions, OpError,
     PackageFailure, PackageOutcome, Reporter, RootRequirements, SourcedRoot, Summary,
 };
-use crate::store::{InstallStore, KnownFiles, PackageCache, Siblings};
+use crate::store::{InstallStore, KnownFiles, PackageCache, PluginCache, Siblings};
 
 /// The verb for error messages.
 pub(in crate::ops) const VERB: &str = "install";
@@ -64,12 +64,13 @@ impl<'a> Site<'a> {
         };
         let terms = Terms { verb: VERB, kinds: request.kinds, versions, reporter };
         let mut account = RootAccount::open(root, terms, required, results)?;
+        let store = InstallStore::new(module.data_dir.join("providers")).with_siblings(siblings);
+        require_leftovers(&mut account, &store);
         let overridden = leave_out_overridden(&mut account.required, root, reporter);
         if request.lock_mode == LockMode::Locked {
             refuse_changes(&account, &overridden)?;
         }
         drop_unused_locks(&account, &overridden);
-        let store = InstallStore::new(module.data_dir.join("providers")).with_siblings(siblings);
         Ok(Self { account, lock_mode: request.lock_mode, store })
     }
 
@@ -227,6 +228,21 @@ impl<'a> Site<'a> {
             Ok(None) => {}
             Ok(Some(_)) => self.account.compare_platforms(&new),
             Err(error) => self.account.fail(error.into()),
+        }
+    }
+}
+
+/// A state or module that was not read can require any locked provider, and the tools would take its
+/// files from the checkout. So those that may be there are checked like required ones.
+fn require_leftovers(account: &mut RootAccount<'_>, store: &InstallStore) {
+    if account.required.is_complete || account.terms.kinds == Kinds::Modules {
+        return;
+    }
+    let has_cache = account.root.plugin_cache.is_some_and(PluginCache::needs_voucher);
+    for (addr, lock) in &account.old.providers {
+        if has_cache || store.may_hold(addr) {
+            let required = account.required.requirements.entry(addr.clone());
+            required.or_insert_with(|| lock.constraints.clone());
         }
     }
 }

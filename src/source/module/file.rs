@@ -1,6 +1,7 @@
 //! Module packages on the local disk: a directory, which `terraform` and `tofu` link to, or an
 //! archive (facts/modules 4.4).
 
+use std::io::ErrorKind;
 use std::path::PathBuf;
 
 use crate::address::{ModuleSource, Tool, query_pairs};
@@ -8,7 +9,8 @@ use crate::disk::{self, RootedPath};
 use crate::failure::ExitCode;
 use crate::hash::Sha256Digest;
 use crate::package::{
-    ChecksumSource, FormatChoice, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module,
+    ChecksumSource, FormatChoice, ModuleArchiveError, ModuleChecksum, ModuleFormat, ModuleLimits,
+    unpack_module,
 };
 use crate::source::ModuleFetchError;
 use crate::source::module::http::{CheckedArchive, check_bytes};
@@ -72,13 +74,17 @@ fn archive(
     Ok(LocalContent::Archive(CheckedArchive { path, format, checksum }))
 }
 
-/// Compares the checksum only after unpacking. A source can name any file, and the error has its digest.
+/// A source can name any file. So errors do not quote it, and only have the digest of a real archive.
 pub(super) fn unpack(
     archive: &CheckedArchive,
     dest: &RootedPath,
     limits: ModuleLimits,
 ) -> Result<Sha256Digest, ModuleFetchError> {
-    unpack_module(&archive.path, archive.format, dest, limits)?;
+    let mut unpacked = unpack_module(&archive.path, archive.format, dest, limits);
+    if let Err(ModuleArchiveError::Damaged { source, .. }) = &mut unpacked {
+        *source = ErrorKind::InvalidData.into();
+    }
+    unpacked?;
     check_bytes(&archive.path, archive.checksum.as_ref())?;
     Ok(disk::sha256(&archive.path)?)
 }
