@@ -156,9 +156,10 @@ impl ModuleWalk {
         let parsed = ParsedModule::read(&root.dir, within.as_ref(), root.tool, ModuleKind::Root)?;
         let scan = parsed.scan(inputs)?;
         walk.calls = parsed.call_count();
-        walk.follow_calls(&CallKey::root(), &scan, &Arc::new(Ancestor::root()));
-        let root =
-            TreeModule { source: None, version: None, dir: ".".to_owned(), scan, is_own: true };
+        let is_own = root.is_own;
+        let package = within.filter(|_| !is_own);
+        walk.follow_calls(&CallKey::root(), &scan, &Arc::new(Ancestor::root(package)));
+        let root = TreeModule { source: None, version: None, dir: ".".to_owned(), scan, is_own };
         walk.modules.insert(CallKey::root(), root);
         Ok(walk)
     }
@@ -186,7 +187,7 @@ impl ModuleWalk {
     /// Adds a call that is not in any module. Its module gets no arguments.
     pub fn open(&mut self, call: OpenCall) {
         let waiting =
-            Waiting { call, arguments: BTreeMap::new(), above: Arc::new(Ancestor::root()) };
+            Waiting { call, arguments: BTreeMap::new(), above: Arc::new(Ancestor::root(None)) };
         self.waiting.insert(waiting.call.key.clone(), waiting);
     }
 

@@ -41,6 +41,8 @@ pub struct RootModule {
     pub locks_dir: Option<PathBuf>,
     /// The nearest directory with `.git`, or the root module's own directory.
     pub repository: Boundary,
+    /// `false` if it is in a package or a cache, so that somebody else wrote it.
+    pub(super) is_own: bool,
     is_in_repository: bool,
     workspace: Option<String>,
     /// Values of variables from `TF_VAR_*`.
@@ -75,8 +77,9 @@ impl RootModule {
         let data_dir = data_dir_of(&dir, repository(&dir, None).as_deref(), environment);
         let repository = Boundary::of(found.as_deref().unwrap_or(&dir));
         let repository = repository.without(closed_data_dirs(&dir, &data_dir, environment));
-        Self {
-            repository: boundary_of(&dir, repository),
+        let root = Self {
+            repository,
+            is_own: true,
             is_in_repository: found.is_some(),
             given: given.collect(),
             given_by_arguments: GivenVariable::of_environment(environment),
@@ -88,7 +91,17 @@ impl RootModule {
             tool: choice.tool,
             chosen_by: choice.by,
             workspace,
+        };
+        root.confined()
+    }
+
+    /// Limits a root module in a package or a cache to its own directory.
+    fn confined(mut self) -> Self {
+        if self.dir.canonicalize().is_ok_and(|dir| self.repository.is_closed(&dir)) {
+            self.repository = Boundary::of(&self.dir).like(self.repository);
+            self.is_own = false;
         }
+        self
     }
 
     /// The tool for which it is read, and how it was chosen.
@@ -97,9 +110,10 @@ impl RootModule {
     }
 
     fn given_use(&self) -> GivenUse {
-        match self.chosen_by {
-            ChosenBy::User => GivenUse::Sources,
-            ChosenBy::ProjectFile | ChosenBy::Signs | ChosenBy::Default => GivenUse::Nothing,
+        if self.is_own && self.chosen_by == ChosenBy::User {
+            GivenUse::Sources
+        } else {
+            GivenUse::Nothing
         }
     }
 
@@ -125,10 +139,10 @@ impl RootModule {
             let above = Boundary::of(top);
             let has_home = home.is_some_and(|home| above.resolve(home).is_ok());
             if !has_home && top.parent().is_some() && above.resolve(&self.dir).is_ok() {
-                self.repository = boundary_of(&self.dir, above.like(self.repository));
+                self.repository = above.like(self.repository);
             }
         }
-        self
+        self.confined()
     }
 
     /// The selected workspace, from the environment or the data directory.
@@ -219,13 +233,6 @@ fn given_text(text: &str, given_use: GivenUse, variable: &str) -> Given {
 
 fn of_environment(variable: &str) -> Withheld {
     Withheld::Environment { variable: variable.to_owned() }
-}
-
-/// What the root module in `dir` may read: `above`, unless it is in a package or a cache there. Then
-/// somebody else wrote it.
-fn boundary_of(dir: &Path, above: Boundary) -> Boundary {
-    let is_of_others = dir.canonicalize().is_ok_and(|dir| above.is_closed(&dir));
-    if is_of_others { Boundary::of(dir).like(above) } else { above }
 }
 
 /// The data directory of the root module in `dir`. If the user named it, it may be a link, but not in the
@@ -321,6 +328,10 @@ mod tests {
             let root = RootModule::new(&dir, &Environment::default(), choice).below(top, None);
             let secret = root.repository.resolve(&top.join("secret"));
             assert_eq!(secret.is_ok(), expected, "{}", dir.display());
+            let call = "module \"m\" { source = \"git::file:///srv/a\" }";
+            std::fs::write(dir.join("main.tf"), call).unwrap();
+            let mut walk = crate::config::ModuleWalk::start(&root, &root.inputs()).unwrap();
+            assert_eq!(walk.advance()[0].is_own, expected, "{}", dir.display());
         }
     }
 

@@ -52,15 +52,15 @@ impl Ready {
 }
 
 impl Ancestor {
-    /// The start of every path.
-    pub(super) fn root() -> Self {
+    /// The start of every path. A root module in a `package` is not the user's own.
+    pub(super) fn root(package: Option<Boundary>) -> Self {
         Self {
             call: None,
-            package: None,
+            is_own: package.is_none(),
+            package,
             dir: ".".to_owned(),
             is_callable: false,
             depth: 0,
-            is_own: true,
             above: None,
         }
     }
