@@ -14,8 +14,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use crate::address::ProviderAddr;
-use crate::disk::{self, RootedPath, TempDir};
+use crate::disk::{self, LocalCopy, RootedPath, TempDir};
 use crate::document::{MirrorIndex, PackageId, Verdict, Withheld};
+use crate::hash::Sha256Digest;
 use crate::package::unpack;
 use crate::store::mirror_layout::Form;
 use crate::store::mirror_store::DOCUMENT_CAP;
@@ -120,13 +121,18 @@ impl MirrorStore {
         let (mut is_there, mut lost) = (false, Vec::new());
         for filed in proofs.records_of(version) {
             let id = filed.id(addr, version);
-            if self.has_archive(&id) {
+            let archive = self.layout.archive(&id);
+            let recorded = proofs.record_of(&id).map(|record| record.sha256);
+            if self.fetch_matching(&archive, recorded)?.is_some() {
                 // A killed run may have copied it back.
                 self.tree.remove(&self.away(&id))?;
                 is_there = true;
             } else if self.bring_back(&id, proofs)? {
                 is_there = true;
             } else {
+                if self.has_archive(&id) {
+                    self.tree.rename(&archive, &self.away(&id))?;
+                }
                 lost.push((id, filed.record.sha256));
             }
         }
@@ -136,17 +142,25 @@ impl MirrorStore {
         Ok(is_there)
     }
 
+    /// The file at `path`, if it has that digest.
+    fn fetch_matching(
+        &self,
+        path: &Path,
+        digest: Option<Sha256Digest>,
+    ) -> Result<Option<LocalCopy>, StoreError> {
+        if digest.is_none() || self.tree.size(path)?.is_none() {
+            return Ok(None);
+        }
+        let file = self.tree.fetch(path)?;
+        Ok((Some(disk::sha256(&file)?) == digest).then_some(file))
+    }
+
     /// Moves an archive back if it is the proved one.
     fn bring_back(&self, id: &PackageId, proofs: &ProviderProofs) -> Result<bool, StoreError> {
         let away = self.away(id);
-        let is_there = self.tree.size(&away)?.is_some();
-        let Some(digest) = proofs.digest_of(id).ok().flatten().filter(|_| is_there) else {
+        let Some(archive) = self.fetch_matching(&away, proofs.digest_of(id).ok().flatten())? else {
             return Ok(false);
         };
-        let archive = self.tree.fetch(&away)?;
-        if disk::sha256(&archive)? != digest {
-            return Ok(false);
-        }
         let is_needed = MirrorLayout::form(&id.version) == Form::PackedAndUnpacked;
         if let Some(target) = self.unpacked(id).filter(|_| is_needed) {
             let staged = TempDir::create_beside(&target)?;

@@ -501,3 +501,16 @@ fn signers_are_remembered_when_everything_was_pruned() {
     scene.run(["--offline", "mirror", "--from", "disk", "--to", "mirror"]).expect_code(10);
     assert!(!scene.mirrored("net").join("index.json").exists());
 }
+
+#[test]
+fn archive_in_the_place_of_a_hidden_one_is_not_listed_with_its_version() {
+    let scene = mirrored();
+    let archive = scene.mirrored("net").join(format!("terraform-provider-net_1.1.0_{LINUX}.zip"));
+    let genuine = fs::read(&archive).unwrap();
+    scene.cx.write("provender.hcl", DENY);
+    scene.mirror([DNS]).expect_code(0);
+    fs::write(&archive, vec![0; genuine.len()]).unwrap();
+    scene.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
+    scene.mirror([DNS]).expect_code(0);
+    assert_eq!(fs::read(&archive).unwrap(), genuine);
+}
