@@ -2,7 +2,7 @@
 //!
 //! | problem | answer |
 //! |---|---|
-//! | endless output | reading stops at a limit, which closes the pipe |
+//! | endless output | at a limit, it is killed |
 //! | it never answers | after some minutes, it is killed together with its own helpers |
 //! | the user stops the command that waits for it | the same |
 
@@ -62,15 +62,20 @@ async fn answer(command: &mut Command, input: Option<&str>) -> io::Result<Answer
             // If a helper does not read its input, its exit status shows whether that is an error.
             let _ = stdin.write_all(input.as_bytes()).await;
         }
+        Ok(())
     };
-    let ((), output, complaint) = tokio::join!(write, read(stdout), read(stderr));
-    Ok(Answer { status: child.wait().await?, output: output?, complaint: complaint? })
+    let ((), output, complaint) = tokio::try_join!(write, read(stdout), read(stderr))?;
+    Ok(Answer { status: child.wait().await?, output, complaint })
 }
 
 async fn read(stream: Option<impl AsyncRead + Unpin>) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     if let Some(stream) = stream {
-        stream.take(OUTPUT_CAP).read_to_end(&mut bytes).await?;
+        let mut stream = stream.take(OUTPUT_CAP);
+        stream.read_to_end(&mut bytes).await?;
+        if stream.limit() == 0 {
+            return Err(io::Error::other("it printed more than 1 MiB"));
+        }
     }
     Ok(bytes)
 }
@@ -114,5 +119,11 @@ mod tests {
         };
         // The pipe ends when its last writer does.
         pipe.read_to_end(&mut Vec::new()).await.unwrap();
+    }
+
+    #[tokio::test]
+    async fn a_program_that_prints_without_end_is_given_up() {
+        let refused = answer(&mut shell("yes; sleep 999"), None).await;
+        assert_eq!(refused.unwrap_err().to_string(), "it printed more than 1 MiB");
     }
 }

@@ -60,6 +60,12 @@ pub(super) async fn store(
 
 /// Removes the entry for `host` from the file at `path`. Without an entry, the file is not changed.
 pub(super) async fn forget(path: &Path, host: &Hostname) -> Result<Edited, StorageError> {
+    // A killed run may have left a copy of the file.
+    if let Some(Err(error)) =
+        path.parent().map(|dir| disk::remove_stale_temps(&RootedPath::new(dir)))
+    {
+        log::debug!("{error}");
+    }
     if !read(path)?.holds(host) {
         return Ok(Edited::default());
     }
