@@ -108,8 +108,13 @@ impl RemoteModule {
         let query = self.url().split_once('?').map_or("", |(_, query)| query);
         let (key, scheme, lengths) = match self.getter().as_str() {
             "git" => ("ref", "", [40, 64]),
-            _ => ("checksum", "sha256:", [64, 64]),
+            "http" => ("checksum", "sha256:", [64, 64]),
+            _ => return false,
         };
+        // Some getters ignore what follows `#`.
+        if self.url().contains('#') {
+            return false;
+        }
         let pairs = query_pairs(query).unwrap_or_default();
         let mut values = pairs.iter().filter(|(of, _)| of == key);
         // If there are two values, the getter may use a different one from the one checked here.
@@ -190,6 +195,8 @@ mod tests {
             ("https://r/", format!("git::http://h/a.git?ref=v1&ref={commit}"), true),
             ("https://r/", format!("git::http://h/a.git?checksum=sha256:{sum}"), true),
             ("http://r/", "http://h/a.zip".to_owned(), false),
+            ("https://r/", format!("http://h/a.zip#?checksum=sha256:{}", "1".repeat(64)), true),
+            ("https://r/", format!("git::http://h/a.git?a=b#&ref={}", "1".repeat(40)), true),
             ("http://r/", "git::file:///srv/a".to_owned(), true),
         ] {
             let module = RemoteModule::parse(&location, Tool::Terraform).unwrap();

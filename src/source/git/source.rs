@@ -96,6 +96,9 @@ impl GitSource {
         if reference.as_ref().is_some_and(|it| it.starts_with('-')) {
             return Err(refused("its ref starts with `-`"));
         }
+        if reference.as_ref().is_some_and(|it| it.contains(":/") || it.contains("^{/")) {
+            return Err(refused("its ref is a search for a commit message"));
+        }
         let has_control = |it: &String| it.contains(char::is_control);
         if reference.as_ref().is_some_and(has_control) {
             return Err(refused("its ref contains control characters"));
@@ -104,6 +107,7 @@ impl GitSource {
         let depth = take("depth").and_then(|depth| depth.parse().ok());
         let key = take("sshkey").map(|key| key_of(&key)).transpose()?;
         let rest = encode_pairs(&pairs);
+        refuse_brackets(&rest)?;
         Ok(Self {
             url: if rest.is_empty() { address } else { format!("{address}?{rest}") },
             reference,
@@ -228,6 +232,7 @@ pub(super) fn without_login(address: &str) -> Result<(String, Option<GitLogin>),
             "its path contains `..`, which could escape a URL prefix in your git settings",
         ));
     }
+    refuse_brackets(path)?;
     let is_web = scheme.to_ascii_lowercase().starts_with("http");
     if !(is_on_disk || is_web || is_plain(authority)) {
         return Err(refused(
@@ -255,6 +260,15 @@ pub(super) fn without_login(address: &str) -> Result<(String, Option<GitLogin>),
         server,
     };
     Ok((url, Some(login)))
+}
+
+/// Over ssh, git takes what follows `@[` for the host, even in a path or query. The user's `insteadOf` can
+/// lead any URL to ssh.
+fn refuse_brackets(part: &str) -> Result<(), ModuleFetchError> {
+    if decoded(part)?.contains("@[") {
+        return Err(refused("its path contains `@[`, which git would read as the start of a host"));
+    }
+    Ok(())
 }
 
 /// Whether user and host are safe for ssh, whose settings may insert both into a command line
@@ -343,6 +357,7 @@ mod tests {
             "https://h/a?ref=--upload-pack=evil",
             "https://h/a?ref=%2Dx&depth=1",
             "https://h/a?ref=a%0Ab",
+            "https://h/a?ref=:/text",
         ] {
             assert!(is_refused(url), "{url}");
         }
@@ -385,6 +400,10 @@ mod tests {
             "ssh://git@[git.corp]@h.example/a",
             "ssh://[git.corp]@h.example/a",
             "git://[git.corp]/a",
+            "ssh://h.example/@[git.corp]/a",
+            "https://h.example/@[git.corp]:a",
+            "git://h.example/%40%5bgit.corp%5d/a",
+            "ssh://h.example/a?x=@[git.corp]/a",
         ] {
             assert!(GitSource::parse(url).is_err(), "{url}");
         }
@@ -453,6 +472,7 @@ mod tests {
             ("ext::sh -c evil", None),
             ("--upload-pack=evil", None),
             ("-oProxyCommand=evil:x", None),
+            ("o.example:@[git.corp]:x", None),
             ("/srv/x", None),
             ("file:///srv/x", None),
             ("x", None),

@@ -87,6 +87,9 @@ impl UserSettings {
                 what: "one of your `url.*.insteadOf` settings matches only part of a name in its URL; end that setting with `/`",
             });
         }
+        // This form names the program that git would use for the URL anyway.
+        let url = base.strip_prefix("https::").or_else(|| base.strip_prefix("http::"));
+        let base = url.filter(|url| url.starts_with("http")).unwrap_or(base);
         let address = format!("{base}{rest}");
         let server = |text: &str| place_of(&Url::parse(text).ok()?);
         Ok(Some(Replacement { names_server: server(base) == server(&address), address }))
@@ -141,5 +144,11 @@ mod tests {
             let replaced = settings.replace(address).unwrap().unwrap();
             assert_eq!((&*replaced.address, replaced.names_server), expected);
         }
+    }
+
+    #[test]
+    fn replacements_that_name_the_http_transport_are_plain_urls() {
+        let settings = UserSettings("url.https::https://u:p@h/.insteadof\nhttps://h/\0".to_owned());
+        assert_eq!(settings.replace("https://h/a").unwrap().unwrap().address, "https://u:p@h/a");
     }
 }
