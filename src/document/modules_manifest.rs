@@ -96,14 +96,18 @@ impl ModulesManifest {
         text + "]}"
     }
 
+    /// The keys of all records below `key`.
+    pub fn below(&self, key: &str) -> impl Iterator<Item = &CallKey> {
+        // Keys are sorted, and a hostile list may be long.
+        let below = format!("{key}.");
+        let later = self.records.range::<str, _>((Bound::Included(&*below), Bound::Unbounded));
+        later.map(|(other, _)| other).take_while(move |other| other.starts_with(&below))
+    }
+
     /// Removes the record of `key` and all records below it.
     pub fn forget(&mut self, key: &str) {
         self.records.remove(key);
-        // Keys are sorted, and a hostile list may be long.
-        let below = format!("{key}.");
-        let from = (Bound::Included(&*below), Bound::Unbounded);
-        let lost = self.records.range::<str, _>(from).map(|(other, _)| other.clone());
-        let lost: Vec<_> = lost.take_while(|other| other.starts_with(&below)).collect();
+        let lost: Vec<_> = self.below(key).cloned().collect();
         for other in lost {
             self.records.remove(other.as_str());
         }
@@ -124,12 +128,24 @@ fn record(node: &Node<'_>, key: &str, tool: Tool) -> Result<ModuleRecord, Module
     let version = version
         .transpose()
         .map_err(|source| ModulesManifestError::Version { key: key.to_owned(), source })?;
+    let dir = node.text("Dir")?;
+    if !key.is_empty() && !is_direct(&dir) {
+        return Err(ModulesManifestError::Dir(key.to_owned()));
+    }
     Ok(ModuleRecord {
         // An invalid source is kept as it is. It cannot be equal to the source of any call.
         source: ModuleSource::parse(&source, tool).map_or(source, |source| source.to_string()),
         version,
-        dir: clean_path(&node.text("Dir")?),
+        dir: clean_path(&dir),
     })
+}
+
+/// Whether cleaning the path keeps its meaning. The tools open it as it is written, and download the
+/// module again if that fails.
+fn is_direct(dir: &str) -> bool {
+    const LONGEST: usize = 1000;
+    let mut below = dir.split('/').skip_while(|part| matches!(*part, "." | ".."));
+    clean_path(dir) == dir || ((1..=LONGEST).contains(&dir.len()) && below.all(|part| part != ".."))
 }
 
 /// A string as written by Go's JSON encoder: control characters and characters with a meaning in
@@ -163,6 +179,8 @@ pub enum ModulesManifestError {
     Json(#[from] JsonError),
     #[error("module `{0}` is listed twice")]
     Repeated(String),
+    #[error("module `{0}` has an invalid directory")]
+    Dir(String),
     #[error("module `{key}` has an invalid version")]
     Version { key: String, source: ModuleVersionError },
 }
@@ -220,15 +238,28 @@ mod tests {
 
     #[test]
     fn keys_that_are_paths_are_not_recorded_modules() {
-        let text = "{\"Modules\":[{\"Key\":\"/../../x\"},{\"Key\":\"a/b\"},{\"Key\":\"a\"}]}";
+        let text = "{\"Modules\":[{\"Key\":\"/../../x\",\"Dir\":\"d\"},{\"Key\":\"a/b\",\"Dir\":\"d\"},{\"Key\":\"a\",\"Dir\":\"d\"}]}";
         assert_eq!(keys(&parse(text).unwrap()), ["a"]);
     }
 
     #[test]
     fn a_module_is_forgotten_with_all_below_it() {
-        let text = "{\"Modules\":[{\"Key\":\"a\"},{\"Key\":\"a.b\"},{\"Key\":\"ab\"}]}";
+        let text = "{\"Modules\":[{\"Key\":\"a\",\"Dir\":\"d\"},{\"Key\":\"a.b\",\"Dir\":\"d\"},{\"Key\":\"ab\",\"Dir\":\"d\"}]}";
         let mut manifest = parse(text).unwrap();
         manifest.forget("a");
         assert_eq!(keys(&manifest), ["ab"]);
+    }
+
+    #[test]
+    fn directories_that_the_tools_would_not_find_are_refused() {
+        let long = "./".repeat(3000) + "a";
+        for (dir, is_read) in [("./../a/", true), ("x/../a", false), ("", false), (&long, false)] {
+            let text = format!(r#"{{"Modules":[{{"Key":"a","Dir":"{dir}"}}]}}"#);
+            assert_eq!(
+                ModulesManifest::parse(text.as_bytes(), Tool::Tofu).is_ok(),
+                is_read,
+                "{dir}"
+            );
+        }
     }
 }

@@ -473,3 +473,24 @@ fn a_directory_of_this_machine_is_locked_by_its_hash() {
     scene.install(["--locked", "--offline"]).expect_code(10);
     assert!(dir.join("main.tf").is_file());
 }
+
+#[test]
+fn verify_reports_a_local_caller_that_init_would_install_again() {
+    let scene = scene();
+    scene.cx.write("main.tf", "module \"near\" { source = \"./near\" }\n");
+    scene
+        .cx
+        .write("near/main.tf", format!("module \"far\" {{ source = \"{HOST}/acme/far/any\" }}\n"));
+    scene.cx.run(["lock"]).expect_code(0);
+    scene.cx.run(["install"]).expect_code(0);
+    scene.cx.run(["verify"]).expect_code(0);
+    let path = scene.cx.work().join(".terraform/modules/modules.json");
+    let manifest = fs::read_to_string(&path).unwrap();
+    for (old, new) in [("./near", "./other"), (r#""Key":"near""#, r#""Key":"other""#)] {
+        fs::write(&path, manifest.replace(old, new)).unwrap();
+        let outcome = scene.cx.run(["verify"]).expect_code(11);
+        assert!(outcome.stdout.contains("`init` would download"), "{outcome}");
+        scene.cx.run(["verify", "--fix"]).expect_code(0);
+        scene.cx.run(["verify"]).expect_code(0);
+    }
+}

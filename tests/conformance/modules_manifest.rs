@@ -98,6 +98,7 @@ fn install(dir: &Path, manifest: &mut ModulesManifest) -> Vec<String> {
 
 fn kind_of(error: &ModulesManifestError) -> &'static str {
     match error {
+        ModulesManifestError::Dir(_) => "dir",
         ModulesManifestError::Json(_) => "bad_json",
         ModulesManifestError::Repeated(_) => "duplicate_key",
         ModulesManifestError::Version { .. } => "bad_version_in_manifest",

@@ -208,6 +208,9 @@ impl Installed<'_> {
         walk.run(|call| {
             let record = self.place.installed(self.manifest, call);
             findings.extend(self.unlocked(call, record));
+            if record.is_none() && !self.lock.calls.contains_key(&call.key) {
+                findings.extend(self.unrecorded(&call.key, &call.source));
+            }
             let record = record?;
             let package = self.package(&call.key, record).ok()?;
             Some((package, record.dir.clone(), record.version.clone()))
@@ -248,14 +251,24 @@ impl Installed<'_> {
         package.map(Some).ok_or(Misplaced)
     }
 
+    /// Reports a call without a matching record, if locked modules are installed below it.
+    fn unrecorded(&self, key: &str, source: &ModuleSource) -> Option<Finding> {
+        let below = self.manifest.below(key).find(|it| self.lock.calls.contains_key(*it))?;
+        let finding = Finding::new(FindingKind::Missing, subject(key, &source.redacted(), None));
+        let explanation =
+            "it is not in `modules.json`, so `init` would download the modules that it calls again";
+        Some(finding.at(&self.place.dir_of(below)).because(explanation))
+    }
+
     /// Checks the record of a local call. The tools use the directory in the record and ignore the
     /// source.
     fn local(&self, key: &str, module: &TreeModule) -> Option<Finding> {
-        let source = module.source.as_ref()?;
-        let is_local = matches!(source, ModuleSource::Local(_));
-        let record = self.manifest.records.get(key).filter(|_| is_local)?;
-        let is_used = record.serves(source, None);
-        if !is_used || self.place.is_same_dir(&record.dir, &module.dir) {
+        let source = module.source.as_ref().filter(|it| matches!(it, ModuleSource::Local(_)))?;
+        let Some(record) = self.manifest.records.get(key).filter(|it| it.serves(source, None))
+        else {
+            return self.unrecorded(key, source);
+        };
+        if self.place.is_same_dir(&record.dir, &module.dir) {
             return None;
         }
         let finding = Finding::new(FindingKind::Mismatch, subject(key, &source.redacted(), None));
