@@ -16,6 +16,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
 use std::path::{Component, Path, PathBuf};
+use std::time::{Duration, Instant};
 use std::{fs, io};
 
 use crate::address::{DirPattern, Tool};
@@ -33,6 +34,9 @@ const MAX_DEPTH: usize = 128;
 
 /// The maximum number of directories.
 const MAX_DIRECTORIES: usize = 1 << 20;
+
+/// The total time for comparing directories with patterns. This also limits the memory that patterns use.
+const MATCHING_TIME: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Clone)]
 pub struct RootModuleSearch {
@@ -147,7 +151,10 @@ struct Walk<'s> {
     /// By path relative to the top.
     candidates: BTreeMap<PathBuf, Candidate>,
     skipped: Vec<SkippedDirectory>,
-    unmatched: Vec<DirPattern>,
+    /// For each pattern, whether it has matched a directory.
+    matched: Vec<bool>,
+    /// What is left of [`MATCHING_TIME`].
+    matching_time: Duration,
 }
 
 impl<'s> Walk<'s> {
@@ -165,7 +172,8 @@ impl<'s> Walk<'s> {
             data_dirs: BTreeSet::new(),
             candidates: BTreeMap::new(),
             skipped: Vec::new(),
-            unmatched: search.excluded.clone(),
+            matched: vec![false; search.excluded.len()],
+            matching_time: MATCHING_TIME,
         }
     }
 
@@ -195,6 +203,9 @@ impl<'s> Walk<'s> {
             Ok(names) => self.take(place, dir, names),
             Err(error) if is_top => return Err(error.into()),
             Err(error) => self.skipped.push(SkippedDirectory::Unreadable(error)),
+        }
+        if self.matching_time.is_zero() {
+            return Err(RootModulesError::SlowPatterns);
         }
         Ok(())
     }
@@ -230,8 +241,14 @@ impl<'s> Walk<'s> {
     }
 
     fn excludes(&mut self, relative: &Path) -> bool {
-        self.unmatched.retain(|pattern| !pattern.matches(relative));
-        self.search.excluded.iter().any(|pattern| pattern.matches(relative))
+        let (start, mut is_excluded) = (Instant::now(), false);
+        for (pattern, has_matched) in self.search.excluded.iter().zip(&mut self.matched) {
+            if !self.matching_time.is_zero() && pattern.matches(relative) {
+                (*has_matched, is_excluded) = (true, true);
+            }
+        }
+        self.matching_time = self.matching_time.saturating_sub(start.elapsed());
+        is_excluded
     }
 
     fn consider(&mut self, place: Place, dir: PathBuf, has_lock_file: bool) {
@@ -292,7 +309,9 @@ impl<'s> Walk<'s> {
             .map(|(link, target)| SkippedDirectory::Linked { link: name(&link), target });
         choose_tools(&mut roots);
         let skipped = self.skipped.into_iter().chain(linked).collect();
-        FoundRootModules { roots, skipped, unmatched: self.unmatched }
+        let patterns = self.search.excluded.iter().zip(self.matched);
+        let unmatched = patterns.filter(|(_, has_matched)| !has_matched).map(|(it, _)| it.clone());
+        FoundRootModules { roots, skipped, unmatched: unmatched.collect() }
     }
 }
 
