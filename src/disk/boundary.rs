@@ -193,7 +193,8 @@ impl Boundary {
 /// Whether a directory has the name or the tag of one with data or a cache.
 fn is_marked(dir: &Path) -> bool {
     let name = dir.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
-    dir.is_dir() && (name.starts_with(DATA_PREFIX) || dir.join(CACHE_TAG).exists())
+    let is_of_git = || dir.join("HEAD").is_file() && dir.join("objects").is_dir();
+    dir.is_dir() && (name.starts_with(DATA_PREFIX) || dir.join(CACHE_TAG).exists() || is_of_git())
 }
 
 fn is_state(path: &Path) -> bool {

@@ -91,6 +91,9 @@ impl<'i> ModuleInstaller<'i> {
         }
         let _lock = if has_calls { place.lock(self.reporter).await } else { None };
         let old = place.read(root.tool)?;
+        if has_calls {
+            place.mark()?;
+        }
         let mut manifest = old.clone();
         if lock_mode == LockMode::Upgrade {
             manifest.records.clear();

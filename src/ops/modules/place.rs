@@ -189,6 +189,15 @@ impl ModulesPlace {
             .map_err(|source| OpError::ModulesManifest { path: path.into(), source })
     }
 
+    /// Creates an empty manifest if only `TF_DATA_DIR` shows that the directory is for packages. Later runs
+    /// then recognise it without that variable, even if this one fails.
+    pub(in crate::ops) fn mark(&self) -> Result<(), DiskError> {
+        if self.name.starts_with(".terraform") || self.path().is_there()? {
+            return Ok(());
+        }
+        disk::write_atomically(&self.path(), ModulesManifest::default().render().as_bytes())
+    }
+
     /// Writes the module manifest if it has changed. A root module without calls gets none, as with
     /// `init`.
     pub(in crate::ops) async fn write(
