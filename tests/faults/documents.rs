@@ -70,7 +70,7 @@ fn encoded_answers_are_refused() {
         says: "responded with the content encoding `gzip`",
         advises: "a proxy is misconfigured",
     };
-    run(&everywhere("gzip", When::Always, &bomb, ends));
+    run_in(&everywhere("gzip", When::Always, &bomb, ends), &patient);
 }
 
 /// Time enough for bodies that end only at their caps.
