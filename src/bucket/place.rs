@@ -163,7 +163,10 @@ fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
     let mut servers = SERVERS.iter().chain(&environment::AWS_ENDPOINTS);
     let is_server = *name == environment::GOOGLE_BASE_URL || servers.any(|server| server == name);
     let is_key = [environment::AWS_ACCESS_KEY_ID, environment::AWS_SESSION_TOKEN].contains(name);
-    let problem = if is_server && !value.parse::<Url>().is_ok_and(|url| url.has_host()) {
+    let is_of_url = |c: char| c.is_ascii_alphanumeric() || "-._~:/?#[]@!$&'()*+,;=%".contains(c);
+    let is_url =
+        value.chars().all(is_of_url) && value.parse::<Url>().is_ok_and(|url| url.has_host());
+    let problem = if is_server && !is_url {
         "is not a URL such as `https://s3.example.com`"
     } else if is_key && !value.bytes().all(|byte| byte.is_ascii_graphic()) {
         "has characters that are not allowed in it"

@@ -224,26 +224,29 @@ fn is_ssh_user(scheme: &str, login: &str) -> bool {
 fn masked_query(address: &str) -> String {
     let (path, mut rest) = address.split_at(address.find(PAIR_STARTS).unwrap_or(address.len()));
     let mut shown = match path.split_once(';') {
-        Some((path, pair)) if is_pair(pair) => format!("{path};{}", masked_pair(pair)),
+        Some((path, pair)) if is_pair(pair) => format!("{path};{}", masked_pair(pair, &SHOWN_KEYS)),
         Some(_) | None => path.to_owned(),
     };
     let mut separator = '?';
+    // A fragment or a value can contain another query, whose keys mean nothing here.
+    let mut is_nested = false;
     while let Some(start) = rest.chars().next() {
         let behind = &rest[1..];
         let (pair, next) = behind.split_at(behind.find(PAIR_STARTS).unwrap_or(behind.len()));
         rest = next;
+        is_nested |= start == '#' || (start == '?' && separator == '&');
         if !pair.is_empty() {
             shown.push(if start == '#' { '#' } else { separator });
             separator = '&';
-            shown.push_str(&masked_pair(pair));
+            shown.push_str(&masked_pair(pair, if is_nested { &[] } else { &SHOWN_KEYS }));
         }
     }
     shown
 }
 
-fn masked_pair(pair: &str) -> String {
+fn masked_pair(pair: &str, shown: &[&str]) -> String {
     match pair.split_once('=') {
-        Some((key, value)) if SHOWN_KEYS.contains(&key) => {
+        Some((key, value)) if shown.contains(&key) => {
             // An encoded login, or another query.
             let upper = value.to_ascii_uppercase();
             let hides_secret = (upper.contains("%40") && upper.contains("%2"))
@@ -260,7 +263,7 @@ fn masked_pair(pair: &str) -> String {
             "***".to_owned()
         }
         Some((key, _)) => format!("{key}=***"),
-        None if SHOWN_KEYS.contains(&pair) => pair.to_owned(),
+        None if shown.contains(&pair) => pair.to_owned(),
         None => "***".to_owned(),
     }
 }
@@ -367,6 +370,13 @@ mod tests {
             "",
         ] {
             assert_eq!(masked(text), text);
+        }
+    }
+
+    #[test]
+    fn nested_queries_are_masked() {
+        for url in ["https://h/a?next=https://x/?ref=hunter2", "https://h/a#b?ref=hunter2"] {
+            assert!(!masked_url(url).contains("hunter2"), "{url}");
         }
     }
 }

@@ -329,13 +329,16 @@ pub(super) fn target_of(location: &str) -> Option<(RemoteModule, Url)> {
     let query = query_pairs(url.query().unwrap_or_default())?;
     // Clients would ask for the file with the checksum first.
     let has_file = query.iter().any(|(key, value)| key == "checksum" && value.starts_with("file"));
+    // The tools pass it to git as an argument.
+    let has_option = query.iter().any(|(key, value)| key == "ref" && value.starts_with('-'));
     let is_clear = match (&*target.getter(), url.scheme()) {
         ("http" | "https" | "git", "http" | "https") => !url.authority().contains(['@', '%']),
         // Git decodes the whole address before it looks for the host.
         ("git", "ssh" | "git") => !url.authority().contains('%') && !url.path().contains('%'),
         _ => false,
     };
-    (is_clear && !has_file && !location.contains(['\\', '['])).then_some((target, url))
+    (is_clear && !has_file && !has_option && !location.contains(['\\', '[']))
+        .then_some((target, url))
 }
 
 fn has_target(far: &FarSide, location: &str) -> bool {

@@ -167,8 +167,8 @@ pub(super) struct Workspace {
 /// How git accesses the server of a source.
 #[derive(Debug, Default)]
 struct ServerAccess {
-    /// The view of a repository on the local disk, see `on_disk`.
-    view: Option<RootedPath>,
+    /// The URL of the view of a repository on the local disk, see `on_disk`.
+    view: Option<String>,
     /// The variables that git does not get.
     removed: Vec<&'static str>,
     /// A git configuration file, including the credentials of the source.
@@ -254,8 +254,13 @@ impl GitProgram {
         let mut access = ServerAccess::default();
         let view = dir.join("view");
         disk::remove_dir_all(&view)?;
+        let mut settings = source.settings();
         if make_view(source, &view)? {
-            access.view = Some(view);
+            let url = format!("file://{}", view.to_string_lossy().replace('%', "%25"));
+            // The longest match wins, so the user's `insteadOf` does not apply to the view.
+            let unchanged = format!("[url {0}]\n\tinsteadOf = {0}\n", quoted(&url));
+            settings.push_str(&unchanged);
+            access.view = Some(url);
         }
         if let Some(key) = &source.key {
             let file = dir.join("key");
@@ -263,7 +268,6 @@ impl GitProgram {
             let command = self.ssh_command_with(&file);
             access.environment.push(("GIT_SSH_COMMAND", command.into()));
         }
-        let mut settings = source.settings();
         if self.http.is_none() {
             access.environment.push(("GIT_ALLOW_PROTOCOL", "file".into()));
         }
@@ -339,7 +343,7 @@ impl Workspace {
     /// The address that git fetches `source` from.
     pub(super) fn address_of(&self, source: &GitSource) -> String {
         match &self.access.view {
-            Some(view) => format!("file://{}", view.to_string_lossy().replace('%', "%25")),
+            Some(view) => view.clone(),
             None if source.is_replaced => ALIAS.to_owned(),
             None => source.address().to_owned(),
         }

@@ -108,6 +108,10 @@ impl GitSource {
         let key = take("sshkey").map(|key| key_of(&key)).transpose()?;
         let rest = encode_pairs(&pairs);
         refuse_brackets(&rest)?;
+        // Git would read the query as a part of the host.
+        if !rest.is_empty() && address.matches('/').count() < 3 {
+            return Err(refused("its URL has a query but no path"));
+        }
         Ok(Self {
             url: if rest.is_empty() { address } else { format!("{address}?{rest}") },
             reference,
@@ -400,6 +404,8 @@ mod tests {
             "ssh://git@[git.corp]@h.example/a",
             "ssh://[git.corp]@h.example/a",
             "git://[git.corp]/a",
+            "ssh://h.example?x=@git.corp/a",
+            "git://h.example?x=.git.corp/a",
             "ssh://h.example/@[git.corp]/a",
             "https://h.example/@[git.corp]:a",
             "git://h.example/%40%5bgit.corp%5d/a",
