@@ -226,7 +226,7 @@ mod tests {
     fn refuses_repeated_keys_bad_versions_and_other_shapes() {
         for text in [
             "nope",
-            "{\"Modules\":[{\"Key\":\"a\"},{\"Key\":\"a\"}]}",
+            "{\"Modules\":[{\"Key\":\"a\",\"Dir\":\"d\"},{\"Key\":\"a\",\"Dir\":\"d\"}]}",
             "{\"Modules\":[{\"Key\":\"a\",\"Version\":\"banana\"}]}",
             "{\"Modules\":[{\"Key\":1}]}",
             "{\"Modules\":{}}",

@@ -215,7 +215,8 @@ fn each_use_of_a_local_directory_is_a_link() {
 fn a_broken_record_is_an_error_with_advice() {
     let scene = scene();
     scene.cx.write("main.tf", far());
-    scene.cx.write(MANIFEST, "{\"Modules\":[{\"Key\":\"a\"},{\"Key\":\"a\"}]}");
+    let record = r#"{"Key":"a","Dir":"a"}"#;
+    scene.cx.write(MANIFEST, format!(r#"{{"Modules":[{record},{record}]}}"#));
     shows(
         &scene.install([]),
         "code: 1
