@@ -75,7 +75,8 @@ impl Fixing<'_> {
             let mut to_install = found.findings.iter().filter(|it| is_to_install(it));
             to_install.any(|it| it.subject.module.is_some() == of_modules)
         };
-        let mut failures = make_executable(found);
+        let failures = modules.iter().flat_map(|(_, it)| make_executable(found, &it.data_dir));
+        let mut failures: Vec<OpError> = failures.collect();
         if is_found(true) {
             // Modules without a lock entry are already reported, and must not stop the others.
             // Modules are the same on all platforms, so one platform is enough.

@@ -4,7 +4,7 @@ use std::fs::{File, OpenOptions};
 use std::io;
 use std::path::Path;
 
-use crate::disk::{DiskError, system};
+use crate::disk::{DiskError, RootedPath, system};
 
 /// Whether the file at `path` has an executable bit. Follows links. Always true on systems without
 /// executable bits.
@@ -13,7 +13,8 @@ pub fn is_executable(path: &Path) -> Result<bool, DiskError> {
 }
 
 /// Makes the file at `path` executable for everyone who can read it.
-pub fn make_executable(path: &Path) -> Result<(), DiskError> {
+pub fn make_executable(path: &RootedPath) -> Result<(), DiskError> {
+    path.refuse_all_links()?;
     system::make_executable(path).map_err(DiskError::on("set the executable bit of", path))
 }
 
@@ -38,10 +39,10 @@ mod tests {
     #[test]
     fn who_may_read_may_execute() {
         let root = tempfile::tempdir().unwrap();
-        let file = root.path().join("plugin");
-        fs::write(&file, "").unwrap();
+        let file = RootedPath::new(root.path()).join("plugin");
+        fs::write(&*file, "").unwrap();
         for (before, after) in [(0o644, 0o755), (0o600, 0o700), (0o640, 0o750)] {
-            fs::set_permissions(&file, Permissions::from_mode(before)).unwrap();
+            fs::set_permissions(&*file, Permissions::from_mode(before)).unwrap();
             assert!(!is_executable(&file).unwrap());
             make_executable(&file).unwrap();
             assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, after);

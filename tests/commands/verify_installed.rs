@@ -465,3 +465,36 @@ hint: create it with `provender lock` or `provender install`, or use `--chdir DI
     let signed = ["verify", "--recursive", "--mirror", "x", "--require-signature"];
     assert_eq!(code(&signed), 2);
 }
+
+#[test]
+fn packages_of_other_platforms_are_verified_where_they_are_installed() {
+    let scene = Scene::usual();
+    scene.root([("acme/net", "1.0.0")]);
+    for platform in [LINUX, "darwin_arm64"] {
+        scene.cx.run(["install", "--platform", platform]).expect_code(0);
+    }
+    verify(&scene, &[]).expect_code(0);
+    let other = dir(&scene, "net", "1.0.0").with_file_name("darwin_arm64");
+    let decoy = scene.cx.work().join(format!("{HOST}/acme/net/1.0.0/darwin_arm64"));
+    fs::create_dir_all(decoy.parent().unwrap()).unwrap();
+    fs::rename(&other, decoy).unwrap();
+    scene.cx.write("evil/terraform-provider-net", "x");
+    link(&scene.cx.work().join("evil"), &other);
+    verify(&scene, &[]).expect_code(10);
+    fs::remove_file(&other).unwrap();
+    fs::rename(scene.cx.work().join("evil"), &other).unwrap();
+    verify(&scene, &[]).expect_code(10);
+}
+
+#[test]
+fn no_file_behind_a_link_is_made_executable() {
+    let scene = installed();
+    let plugin = plugin(&scene);
+    fs::set_permissions(&plugin, Permissions::from_mode(0o600)).unwrap();
+    let (package, outside) = (dir(&scene, "net", "1.0.0"), scene.cx.path("outside"));
+    fs::rename(&package, &outside).unwrap();
+    link(&outside, &package);
+    let outcome = verify(&scene, &["--fix"]);
+    assert!(outcome.code != 0 && outcome.stderr.contains("symbolic link"), "{outcome}");
+    assert_eq!(plugin.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+}

@@ -159,7 +159,8 @@ fn compare_names(
     }
     for (addr, there) in &inventory.providers {
         let locked = lock.locks.as_ref().map(|locks| locks.providers.get(addr));
-        for ((version, platform), dir) in &there.unpacked {
+        for ((version, platform), dir) in there.unpacked_or_linked() {
+            let dir = store.root().join(dir).to_path_buf();
             let id = PackageId {
                 addr: addr.clone(),
                 version: version.clone(),
@@ -168,12 +169,14 @@ fn compare_names(
             match locked {
                 // If the lock file cannot be parsed, nothing can be said.
                 None => {}
+                // The tools skip a link that leads nowhere.
+                Some(_) if !dir.is_dir() => {}
                 Some(Some(lock)) if lock.version == *version => {
-                    checks.entry(id).or_insert((dir.clone(), lock));
+                    checks.entry(id).or_insert((dir, lock));
                 }
                 // After an upgrade, the tools leave other versions behind, but never use them.
                 Some(Some(_)) => log::info!("{id} is installed but not locked"),
-                Some(None) => findings.push(lock.label(unlocked(&id, dir))),
+                Some(None) => findings.push(lock.label(unlocked(&id, &dir))),
             }
         }
     }
