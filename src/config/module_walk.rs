@@ -96,8 +96,7 @@ pub type PlacedModule = (Option<PathBuf>, String, Option<ModuleVersion>);
 pub struct ModuleWalk {
     root_dir: PathBuf,
     tool: Tool,
-    workspace: String,
-    withheld_workspace: Option<Withheld>,
+    workspace: Result<String, Withheld>,
     /// The repository of the user's own modules.
     repository: Option<Boundary>,
     reader: ModuleReader,
@@ -147,7 +146,6 @@ impl ModuleWalk {
         let mut walk = Self {
             root_dir: root.dir.clone(),
             workspace: inputs.workspace.clone(),
-            withheld_workspace: inputs.withheld_workspace.clone(),
             repository: Some(root.repository.clone()),
             ignores_case: disk::ignores_case(&root.dir),
             ..Self::of_calls(root.tool)
@@ -170,7 +168,6 @@ impl ModuleWalk {
             root_dir: PathBuf::new(),
             tool,
             workspace: Inputs::of_root().workspace,
-            withheld_workspace: None,
             repository: None,
             reader: ModuleReader::default(),
             ready: Vec::new(),
@@ -370,7 +367,6 @@ impl ModuleWalk {
             unread: None,
             module_path: ready.dir.clone(),
             workspace: self.workspace.clone(),
-            withheld_workspace: self.withheld_workspace.clone(),
             files: Files { base: self.root_dir.clone(), within: self.boundary(ready, above) },
         }
     }

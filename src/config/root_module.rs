@@ -145,36 +145,34 @@ impl RootModule {
         self.confined()
     }
 
-    /// The selected workspace, from the environment or the data directory.
-    fn workspace(&self) -> Option<String> {
-        let selected = || self.selected_workspace();
-        self.workspace.clone().or_else(selected)
-    }
-
-    fn selected_workspace(&self) -> Option<String> {
-        let file = self.data_dir.join(WORKSPACE_FILE);
-        if !file.is_there().ok()? {
-            return None;
+    /// The selected workspace, from the environment or the data directory. It is unknown if the tools
+    /// would read a file that is not read here, such as a link, which could lead to a secret.
+    fn workspace(&self) -> Result<String, Withheld> {
+        if let Some(name) = &self.workspace {
+            return Ok(name.clone());
         }
-        let bytes = disk::read_capped(&file, WORKSPACE_CAP).ok()?;
-        Some(String::from_utf8(bytes).ok()?.trim().to_owned())
+        let file = self.data_dir.join(WORKSPACE_FILE);
+        let read = || {
+            let bytes = disk::read_capped(&file, WORKSPACE_CAP).ok()?;
+            String::from_utf8(bytes).ok()
+        };
+        let text = match file.is_there() {
+            Ok(true) => read(),
+            Ok(false) => Some(String::new()),
+            Err(_) => file.symlink_metadata().is_err().then(String::new),
+        };
+        let text = text.ok_or_else(|| Withheld::Workspace { file: file.to_path_buf() })?;
+        Ok(Some(text.trim()).filter(|it| !it.is_empty()).unwrap_or(DEFAULT_WORKSPACE).to_owned())
     }
 
     /// The inputs for evaluating the sources of its module calls. As in the tools, later values
     /// replace earlier ones.
     pub fn inputs(&self) -> Inputs {
         let mut inputs = Inputs::of_root();
-        // The tools only create workspaces whose names `url.PathEscape` does not change. Other
-        // names are ignored: sources can contain the workspace name, and the file with it could be
-        // a link to a secret.
-        let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.~$&+=:@".contains(c);
-        let is_name = |name: &String| !name.is_empty() && name.chars().all(is_plain);
-        if let Some(workspace) = self.workspace().filter(is_name) {
-            inputs.workspace = workspace;
-            if self.workspace.is_some() && self.given_use() == GivenUse::Nothing {
-                inputs.withheld_workspace = Some(of_environment(environment::TF_WORKSPACE));
-            }
-        }
+        inputs.workspace = match (&self.workspace, self.given_use()) {
+            (Some(_), GivenUse::Nothing) => Err(of_environment(environment::TF_WORKSPACE)),
+            (None, _) | (_, GivenUse::Sources) => self.workspace(),
+        };
         inputs.files = Files { base: self.dir.clone(), within: Some(self.repository.clone()) };
         for (name, text) in &self.given {
             let variable = format!("{}{name}", environment::TF_VAR_PREFIX);
@@ -207,14 +205,15 @@ impl RootModule {
     }
 
     /// The state file of the selected workspace, where the tools look for it. The workspace `..`
-    /// leads to the state of the default one. `None` if the file is not in the repository.
+    /// leads to the state of the default one. `None` if the file is not in the repository, or if
+    /// the workspace is unknown.
     pub fn state_file(&self, place: &StatePlace) -> Option<PathBuf> {
         let StatePlace::Local { path, workspace_dir } = place else {
             return None;
         };
-        let path = match self.workspace().as_deref() {
-            None | Some("" | DEFAULT_WORKSPACE) => path.as_deref().unwrap_or(STATE_FILE).to_owned(),
-            Some(name) => {
+        let path = match self.workspace().ok()?.as_str() {
+            DEFAULT_WORKSPACE => path.as_deref().unwrap_or(STATE_FILE).to_owned(),
+            name => {
                 let dir = workspace_dir.as_deref().unwrap_or(WORKSPACES_DIR);
                 clean_path(&format!("{dir}/{name}/{STATE_FILE}"))
             }
@@ -354,14 +353,26 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn workspace_is_not_read_through_a_link() {
+    fn workspace_is_that_of_the_tools_or_unknown() {
         let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join(".terraform/environment");
         std::fs::create_dir(dir.path().join(".terraform")).unwrap();
-        std::fs::write(dir.path().join("secret"), "hunter2").unwrap();
-        let link = dir.path().join(".terraform/environment");
-        std::os::unix::fs::symlink("../secret", link).unwrap();
         let root =
             RootModule::new(dir.path(), &Environment::default(), ToolChoice::named(Tool::Tofu));
-        assert_eq!(root.inputs().workspace, DEFAULT_WORKSPACE);
+        let padded = format!("blue{}", "\n".repeat(5000));
+        for (content, expected) in [
+            (&b"\n"[..], Some(DEFAULT_WORKSPACE)),
+            (b"a/b\n", Some("a/b")),
+            (b"a\xff", None),
+            (padded.as_bytes(), None),
+        ] {
+            std::fs::write(&file, content).unwrap();
+            assert_eq!(root.inputs().workspace.ok().as_deref(), expected);
+        }
+        std::fs::remove_file(&file).unwrap();
+        std::fs::write(dir.path().join("secret"), "hunter2").unwrap();
+        std::os::unix::fs::symlink("../secret", &file).unwrap();
+        assert_eq!(root.inputs().workspace, Err(Withheld::Workspace { file }));
+        assert_eq!(root.state_file(&StatePlace::default()), None);
     }
 }

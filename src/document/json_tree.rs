@@ -7,6 +7,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use serde::de::Error as _;
 use serde_json::value::RawValue;
 
 use crate::document::go_json::pairs_of;
@@ -35,30 +36,51 @@ pub enum TreeError {
     TooMuch,
 }
 
+/// What happens if an object has a name twice.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Repeated {
+    LastCounts,
+    Refused,
+}
+
 impl Tree {
     /// Parses the only value in `text`.
     pub fn parse(text: &[u8]) -> Result<Self, TreeError> {
-        weigh(text).map_err(|_| TreeError::TooMuch)?;
-        Self::of(serde_json::from_slice(text)?, DEEPEST)
+        Self::read(text, Repeated::LastCounts)
     }
 
-    fn of(raw: &RawValue, depth: usize) -> Result<Self, TreeError> {
+    /// Like [`Self::parse`], but refuses repeated names.
+    pub fn parse_unambiguous(text: &[u8]) -> Result<Self, TreeError> {
+        Self::read(text, Repeated::Refused)
+    }
+
+    fn read(text: &[u8], repeated: Repeated) -> Result<Self, TreeError> {
+        weigh(text).map_err(|_| TreeError::TooMuch)?;
+        Self::of(serde_json::from_slice(text)?, DEEPEST, repeated)
+    }
+
+    fn of(raw: &RawValue, depth: usize, repeated: Repeated) -> Result<Self, TreeError> {
         let deeper = depth.checked_sub(1).ok_or(TreeError::TooMuch)?;
         let text = raw.get();
         match text.as_bytes().first() {
             Some(b'"') => Ok(Self::Text(serde_json::from_str(text)?)),
             Some(b'[') => {
                 let elements: Vec<&RawValue> = serde_json::from_str(text)?;
-                let elements = elements.into_iter().map(|raw| Self::of(raw, deeper));
+                let elements = elements.into_iter().map(|raw| Self::of(raw, deeper, repeated));
                 Ok(Self::List(elements.collect::<Result<_, _>>()?))
             }
             Some(b'{') => {
                 let members = pairs_of(raw)?;
                 let member = |(key, raw): (Cow<'_, str>, &RawValue)| {
-                    Ok::<_, TreeError>((key.into_owned(), Self::of(raw, deeper)?))
+                    Ok::<_, TreeError>((key.into_owned(), Self::of(raw, deeper, repeated)?))
                 };
+                let count = members.len();
                 let members = members.into_iter().map(member);
-                Ok(Self::Object(members.collect::<Result<_, _>>()?))
+                let members: BTreeMap<_, _> = members.collect::<Result<_, _>>()?;
+                if repeated == Repeated::Refused && members.len() < count {
+                    return Err(serde_json::Error::custom("an object has a name twice").into());
+                }
+                Ok(Self::Object(members))
             }
             Some(_) | None => Ok(Self::Literal(text.to_owned())),
         }

@@ -387,6 +387,12 @@ impl Evaluation<'_> {
             self.budget.charge(last.len() * size_of::<Value>())?;
             arguments.extend_from_slice(&last);
         }
+        if self.catches_errors && name != "length" && arguments.iter().any(is_empty_and_typed) {
+            // The tools check the type of its elements, which is not known here.
+            return Err(ValueProblem::ToolOnly(
+                "a function of an empty list inside `try` or `can`",
+            ));
+        }
         match (name, &arguments[..]) {
             ("templatefile", [path, variables]) => {
                 let path = text(path)?;
@@ -524,6 +530,11 @@ fn bool(value: &Value) -> Result<bool, ValueProblem> {
 fn no_such_part(name: &str) -> ValueProblem {
     let message = format!("the attribute or element `{}` does not exist", name.escape_debug());
     ValueProblem::Invalid(message)
+}
+
+/// Whether a value is a list or set without items.
+fn is_empty_and_typed(value: &Value) -> bool {
+    value.as_sequence().is_some_and(|(kind, items)| kind != Sequence::Tuple && items.is_empty())
 }
 
 fn not_static(name: &str) -> ValueProblem {

@@ -8,6 +8,7 @@
 //! - *A file in the checkout that an outsider could not read*, e.g. `.git/config`, where CI stores
 //!   a token, or a state with passwords: refused.
 
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use super::problem::ValueProblem;
@@ -56,12 +57,14 @@ impl Files {
 
     /// Whether the file exists. Anything else in its place is an error in the tools.
     pub(crate) fn exists(&self, path: &str) -> Result<bool, ValueProblem> {
-        let is_file = self.find(path)?.is_some();
-        if !is_file && self.base.join(clean_path(path)).exists() {
-            let message = format!("`{}` is not a file", path.escape_debug());
-            return Err(ValueProblem::Invalid(message));
+        if self.find(path)?.is_some() {
+            return Ok(true);
         }
-        Ok(is_file)
+        match self.base.join(clean_path(path)).metadata() {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
+            Err(_) => Err(ValueProblem::ToolOnly("whether this file exists")),
+            Ok(_) => Err(ValueProblem::Invalid(format!("`{}` is not a file", path.escape_debug()))),
+        }
     }
 
     pub(crate) fn read(&self, path: &str) -> Result<Vec<u8>, ValueProblem> {
@@ -157,6 +160,10 @@ mod tests {
         assert!(matches!(files.read("state.json"), Err(ValueProblem::File { .. })));
         for path in ["missing", "sub", "a/b"] {
             assert_eq!(files.find(path), Ok(None), "{path}");
+        }
+        assert_eq!(files.exists("missing/x"), Ok(false));
+        for path in ["sub", "a/b", "a\0", &"a".repeat(300)] {
+            assert!(files.exists(path).is_err(), "{path}");
         }
         assert!(Files::default().find("a").is_err());
     }

@@ -17,7 +17,7 @@ pub(in crate::config) enum Given {
 }
 
 /// Everything that a module's expressions can use besides its own declarations.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Inputs {
     /// By name of the variable.
     pub(in crate::config) variables: BTreeMap<String, Given>,
@@ -25,9 +25,8 @@ pub struct Inputs {
     pub(in crate::config) unread: Option<Withheld>,
     /// The module's directory as in the tool: the value of `path.module`.
     pub(in crate::config) module_path: String,
-    pub(in crate::config) workspace: String,
-    /// Why the name of the workspace may not be used.
-    pub(in crate::config) withheld_workspace: Option<Withheld>,
+    /// The name of the workspace, or why it may not be used.
+    pub(in crate::config) workspace: Result<String, Withheld>,
     pub(in crate::config) files: Files,
 }
 
@@ -37,7 +36,13 @@ const ROOT: &str = ".";
 impl Inputs {
     /// The inputs of a root module without variable values, in the default workspace.
     pub fn of_root() -> Self {
-        Self { module_path: ROOT.to_owned(), workspace: "default".to_owned(), ..Self::default() }
+        Self {
+            variables: BTreeMap::new(),
+            unread: None,
+            module_path: ROOT.to_owned(),
+            workspace: Ok("default".to_owned()),
+            files: Files::default(),
+        }
     }
 
     /// Removes all values, because a later source may replace them but cannot be used.

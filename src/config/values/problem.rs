@@ -76,6 +76,8 @@ pub enum Withheld {
     },
     /// The value may come from a variables file that is not read.
     File { file: PathBuf, reason: String },
+    /// The file that selects the workspace is not read.
+    Workspace { file: PathBuf },
 }
 
 impl fmt::Display for Withheld {
@@ -90,6 +92,13 @@ impl fmt::Display for Withheld {
             }
             Self::File { file, reason } => {
                 write!(f, "values in `{}`, which is ignored: {reason}", file.display())
+            }
+            Self::Workspace { file } => {
+                write!(
+                    f,
+                    "the workspace, but `{}` is not a regular file with a name",
+                    file.display()
+                )
             }
         }
     }
@@ -170,6 +179,9 @@ impl ValueProblem {
             }
             Self::Withheld(Withheld::File { .. }) => {
                 "correct the file; it must be in the repository unless you pass it with `--var-file`".to_owned()
+            }
+            Self::Withheld(Withheld::Workspace { .. }) => {
+                "delete that file, or select the workspace with `TF_WORKSPACE`".to_owned()
             }
             Self::Invalid(_) | Self::Definition { .. } => {
                 "correct the expression or the file that sets the value".to_owned()

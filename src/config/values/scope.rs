@@ -106,10 +106,7 @@ impl References for Scope<'_> {
             ("path", "module") => return Ok(Value::from(&*inputs.module_path)),
             ("path", "root") => return Ok(Value::from(".")),
             ("terraform" | "tofu", "workspace") if self.tool == Tool::Tofu => {
-                return match &inputs.withheld_workspace {
-                    Some(reason) => Err(ValueProblem::Withheld(reason.clone())),
-                    None => Ok(Value::from(&*inputs.workspace)),
-                };
+                return inputs.workspace.clone().map(Value::from).map_err(ValueProblem::Withheld);
             }
             _ => return Err(undeclared(root, name)),
         }

@@ -62,6 +62,12 @@ fn errors_that_the_tools_may_not_have_select_nothing() {
         r#"can(yamldecode("a"))"#,
         r#"try(length({upper("a") = 1}), 2)"#,
         r#"try(["a"]...)"#,
+        r#"can(join("", chunklist([], 3)))"#,
+        r#"can(jsondecode("{\"a\": 1, \"a\": \"1\"}"))"#,
+        r#"can(jsondecode("{\"é\": 1, \"e\\u0301\": 2}"))"#,
+        r#"can(fileexists("f.json/x"))"#,
+        r#"yamldecode("a: !!null 0")"#,
+        r#"yamldecode("--- >\nx\n")"#,
     ] {
         let value = on_deep_stack(|| evaluate(expression)).unwrap();
         assert!(matches!(value, Err(ValueProblem::ToolOnly(_))), "{expression}: {value:?}");

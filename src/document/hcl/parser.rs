@@ -21,8 +21,10 @@ pub fn parse_expression(text: &str) -> Result<Expression, SyntaxError> {
     parser.refuse("expected the end of the expression")
 }
 
-/// Parses the whole text as a template, like strings in the JSON syntax.
+/// Parses the whole text as a template, like strings in the JSON syntax. As in the tools, a byte
+/// order mark is not part of it.
 pub fn parse_template(text: &str) -> Result<Expression, SyntaxError> {
+    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     Parser::new(Lexer::of_template(text)).bare_template()
 }
 

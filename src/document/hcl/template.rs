@@ -281,6 +281,7 @@ mod tests {
         for wrong in [r#""\q""#, r#""\u12""#, r#""\ud800""#, r#""\u+123""#, "\"a\nb\""] {
             assert!(parse_expression(wrong).is_err(), "{wrong}");
         }
+        assert_eq!(text(&parse_template("\u{feff}a").unwrap()), "a");
         assert_eq!(text(&parse_template("\\n \"${a}\" $${b}").unwrap()), "\\n \"•\" ${b}");
     }
 

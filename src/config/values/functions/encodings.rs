@@ -73,10 +73,14 @@ fn jsondecode(arguments: &Arguments<'_>) -> Outcome {
     of_json(&text)
 }
 
-/// The value of a JSON document. Go accepts some documents that other parsers refuse.
+/// Go accepts some documents that other parsers refuse, and the tools refuse some repeated names.
+const AMBIGUOUS_JSON: ValueProblem =
+    ValueProblem::ToolOnly("invalid JSON, or JSON with repeated names,");
+
+/// The value of a JSON document.
 pub(in crate::config::values) fn of_json(text: &str) -> Outcome {
-    let tree = JsonTree::parse(text.as_bytes());
-    value_of(tree.map_err(|_| ValueProblem::ToolOnly("invalid JSON"))?)
+    let tree = JsonTree::parse_unambiguous(text.as_bytes());
+    value_of(tree.map_err(|_| AMBIGUOUS_JSON)?)
 }
 
 fn value_of(tree: JsonTree) -> Outcome {
@@ -93,6 +97,10 @@ fn value_of(tree: JsonTree) -> Outcome {
             Value::tuple(items.collect::<Result<Vec<_>, _>>()?)
         }
         JsonTree::Object(members) => {
+            // The tools normalise names, which can make two of them equal.
+            if !members.keys().all(|key| unicode_normalization::is_nfc(key)) {
+                return Err(AMBIGUOUS_JSON);
+            }
             let members = members.into_iter();
             let members = members.map(|(key, value)| Ok((Arc::from(key), value_of(value)?)));
             Value::object(members.collect::<Result<Vec<_>, ValueProblem>>()?)

@@ -37,21 +37,26 @@ fn yamldecode(arguments: &Arguments<'_>) -> Outcome {
 }
 
 /// Whether the parser of the tools certainly reads the same in a text. It ends lines at more characters, and has
-/// its own rules for comments after quotes, for booleans, and for the ends of texts in blocks.
+/// its own rules for comments after quotes, for keys in braces, for the names of anchors, and for the ends of texts
+/// in blocks.
 fn is_read_alike(text: &str) -> bool {
-    const OTHER_LINE_ENDS: [char; 4] = ['\u{7f}', '\u{85}', '\u{2028}', '\u{2029}'];
-    const BOOLEANS: [&str; 6] = ["true", "false", "yes", "no", "on", "off"];
-    let is_boolean = |value: &str| {
-        let word = value.split_whitespace().next().unwrap_or_default();
-        BOOLEANS.iter().any(|it| it.eq_ignore_ascii_case(word))
-    };
-    let mut lines = text.lines().map(|line| line.strip_prefix("---").map_or(line, str::trim_start));
-    !text.contains(OTHER_LINE_ENDS)
-        && !text.contains("\"#")
-        && !text.contains("'#")
-        && text.split("!!bool").skip(1).all(is_boolean)
-        && !lines.any(|line| line.starts_with(['|', '>']))
+    const ODD: [char; 5] = ['\u{7f}', '\u{85}', '\u{2028}', '\u{2029}', '\u{feff}'];
+    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    !text.contains(ODD)
+        && !["\"#", "'#", ":,", ":]", ":}"].iter().any(|it| text.contains(it))
+        && words_after(text, '?').chain(words_after(text, ':')).all(str::is_empty)
+        && words_after(text, '&').all(|name| name.chars().all(|c| c == '&' || is_of_anchor(c)))
         && !ends_in_block(text)
+}
+
+/// The rests of the words that begin with `mark`.
+fn words_after(text: &str, mark: char) -> impl Iterator<Item = &str> {
+    let words = text.split(|c: char| c.is_whitespace() || "[]{},".contains(c));
+    words.filter_map(move |word| word.strip_prefix(mark))
+}
+
+fn is_of_anchor(c: char) -> bool {
+    c.is_ascii_alphanumeric() || "-_".contains(c)
 }
 
 /// Whether the last line is in a block, such as that of `a: |`, and has no line break.
@@ -62,8 +67,9 @@ fn ends_in_block(text: &str) -> bool {
         line.trim_end_matches(|c: char| c.is_ascii_digit() || "+-".contains(c))
             .ends_with(['|', '>'])
     };
-    let mut lines = text.lines().rev().filter(|line| !line.trim().is_empty());
+    let mut lines = text.split(['\n', '\r']).rev();
     let mut inner = lines.next().map_or(0, indent);
+    let mut lines = lines.filter(|line| !line.trim().is_empty());
     !text.ends_with('\n')
         && lines.any(|line| {
             let is_around = indent(line) < inner;
@@ -109,6 +115,10 @@ impl<'t> Reader<'t> {
             return Err(ValueProblem::TooLarge);
         }
         let (anchor, value) = match event {
+            // The tools indent such a block in another way.
+            Event::Scalar(_, ScalarStyle::Literal | ScalarStyle::Folded, ..) if depth == 0 => {
+                return Err(ValueProblem::ToolOnly("a YAML document that is a single block"));
+            }
             Event::Scalar(text, style, anchor, tag) => {
                 (anchor, scalar(&text, style, tag.as_deref())?)
             }
@@ -196,14 +206,14 @@ fn tag_name<'t>(tag: Option<&'t Tag>, known: &[&str]) -> Result<&'t str, ValuePr
 fn scalar(text: &str, style: ScalarStyle, tag: Option<&Tag>) -> Outcome {
     const TAGS: &[&str] = &["binary", "bool", "float", "int", "null", "str", "timestamp"];
     match tag_name(tag, TAGS)? {
-        "null" => Ok(Value::Null),
-        "str" | "binary" => Ok(text.into()),
+        "str" => Ok(text.into()),
         // The tools take an empty block for null.
         "" if text.is_empty() && matches!(style, ScalarStyle::Literal | ScalarStyle::Folded) => {
             Ok(Value::Null)
         }
-        _ if style == ScalarStyle::Plain => plain(text),
-        _ => Ok(text.into()),
+        "" if style == ScalarStyle::Plain => plain(text),
+        "" => Ok(text.into()),
+        _ => Err(ValueProblem::ToolOnly("a YAML value with a tag")),
     }
 }
 
@@ -297,18 +307,20 @@ mod tests {
 
     #[test]
     fn texts_that_the_tools_may_read_in_another_way_have_no_value() {
-        for text in ["a: b\n", "a: |\n  x\n", "a: b", "- 1 # x\n", "- |\n  a\n- b", "!!bool yes\n"]
-        {
+        for text in ["a: b", "a: |\n  x\n", "- 1 # x\n", "- |\n  a\n- b", "a: &b-1 x && y?z=1&w"] {
             assert!(is_read_alike(text), "{text}");
         }
         for text in [
             "# b\u{2028}a: c\n",
+            "a\n\u{feff}",
             "a: |\n  x",
+            "a: |1\n   ",
             "a: >-\n  x\n   y",
             "\"a\"#x\n",
-            "!!bool a\n",
-            "|\nx\n",
-            "--- >\nx\n",
+            "a: &x:y 1",
+            "[?d]",
+            "{c:}",
+            "[!!str :1]",
         ] {
             assert!(!is_read_alike(text), "{text}");
         }
