@@ -28,7 +28,6 @@ use crate::document::{FileNames, KnownSigners};
 use crate::failure::ExitCode;
 use crate::http::{
     AccessRules, Client, ClientIdentity, ClientOptions, Login, NoProxy, Purpose, RetryPolicy,
-    place_of,
 };
 use crate::ops::{
     Fetcher, ModuleOrigins, OfferedModules, OpError, PackageSizes, Reporter, SeenSigners,
@@ -491,12 +490,10 @@ impl<'e> Context<'e> {
             self.printer.warning(&format!("{setting} is not supported yet"));
         }
         let credentials = CredentialsPlaces::of(self).credentials(self.environment, &config);
-        let with_token = credentials
-            .hosts()
-            .filter(|host| purpose != Purpose::Mended && credentials.configured(host).is_some());
-        let with_token = with_token.filter_map(|host| place_of(&host.url("/")));
-        let allowed = self.allowed_hosts.iter().cloned().chain(with_token);
-        let http = self.http_with(self.logins(from), AccessRules::new(purpose, allowed))?;
+        let with_token = credentials.hosts().filter(|host| credentials.configured(host).is_some());
+        let access = AccessRules::new(purpose, self.allowed_hosts.iter().cloned());
+        let access = access.with_tokens(with_token.map(|host| host.url("/")));
+        let http = self.http_with(self.logins(from), access)?;
         let rules = self.proof_rules(tool, &self.signer_files(None))?;
         self.revocations.extend(rules.remembered.revoked().cloned());
         let (environment, started_in) = (self.environment, &self.started_in);

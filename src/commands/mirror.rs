@@ -23,7 +23,7 @@ use crate::disk::RootedPath;
 use crate::document::far_side::FarSideSettings;
 use crate::document::{LOCK_FILE_NAME, MODULE_LOCK_NAME, PROJECT_FILE_NAME, ProjectFile, Receipt};
 use crate::failure::ExitCode;
-use crate::http::Purpose;
+use crate::http::{Purpose, SpecifiedBy};
 use crate::ops::module_mirror::{
     Dependencies, ImportRequest, MirrorModulesRequest, ModuleWish, import_modules, mirror_modules,
     wishes_in_mirror, wishes_of_modules, write_far_side,
@@ -401,7 +401,8 @@ impl MirrorArgs {
         };
         let store = store.judged_by(Arc::new(rules));
         let defaults = [Tool::Terraform, Tool::Tofu].map(|tool| tool.default_host().parse().ok());
-        let hosts = asked.wishes.iter().map(|wish| wish.addr.hostname());
+        let own = asked.wishes.iter().filter(|wish| wish.host_by == SpecifiedBy::User);
+        let hosts = own.map(|wish| wish.addr.hostname());
         let hosts = hosts.chain(asked.modules.iter().map(|module| module.request.addr.hostname()));
         network.modules.note_own_hosts(hosts.chain(defaults.iter().flatten()));
         let request = self.modules_request(context, &mut asked);

@@ -11,6 +11,8 @@
 //! | others, on a host that the user has also named | everything | the private network, but no login |
 //! | others | the login for exactly this host | the public network |
 //!
+//! A token allows only its own https server, and ssh on that host, which private git servers use.
+//!
 //! `verify --mirror --fix` downloads from URLs in the mirror, which an attacker may have written.
 //! So it never treats a URL as chosen by the user, and a token does not allow its host.
 //!
@@ -60,6 +62,8 @@ pub struct AccessRules {
     purpose: Purpose,
     /// `HOST` for all ports, or `HOST:PORT`.
     allowed: BTreeSet<String>,
+    /// The servers for which the user has a token, as `HOST` for the default port or `HOST:PORT`.
+    with_token: BTreeSet<String>,
     /// The hosts that the user has named, in the same form.
     named: Mutex<BTreeSet<String>>,
     /// Those of them that the user has named with plain http.
@@ -72,6 +76,12 @@ impl AccessRules {
     /// `allowed` are the hosts that the user allows: `HOST` for all ports, or `HOST:PORT`.
     pub fn new(purpose: Purpose, allowed: impl IntoIterator<Item = String>) -> Self {
         Self { purpose, allowed: allowed.into_iter().collect(), ..Self::default() }
+    }
+
+    /// The same rules for a user who has tokens for these servers.
+    #[must_use]
+    pub fn with_tokens(self, servers: impl IntoIterator<Item = Url>) -> Self {
+        Self { with_token: servers.into_iter().filter_map(|url| place(&url)).collect(), ..self }
     }
 
     pub fn purpose(&self) -> Purpose {
@@ -101,6 +111,7 @@ impl AccessRules {
     pub fn access(&self, by: SpecifiedBy, url: &Url) -> Access {
         match (by, self.purpose) {
             (_, _) if self.allows(url) => Access::Everything,
+            (_, Purpose::Own | Purpose::Published) if self.has_token(url) => Access::Everything,
             (SpecifiedBy::User, Purpose::Own | Purpose::Published) => Access::Everything,
             (_, Purpose::Own) if self.is_own(url) => Access::Everything,
             (_, Purpose::Own) => Access::HostLogin,
@@ -111,8 +122,12 @@ impl AccessRules {
 
     /// Like [`Self::access`]. The user's cloud credentials are not for every bucket on a server that they name.
     pub fn access_to_bucket(&self, by: SpecifiedBy, url: &Url) -> Access {
-        let is_chosen = by == SpecifiedBy::User || self.allows(url);
-        self.access(by, url).min(if is_chosen { Access::Everything } else { Access::HostLogin })
+        let most = match self.purpose {
+            _ if by == SpecifiedBy::User || self.allows(url) => Access::Everything,
+            Purpose::Own => Access::HostLogin,
+            Purpose::Published | Purpose::Mended => Access::Network,
+        };
+        self.access(by, url).min(most)
     }
 
     /// Whether to send the registry at `url` its token.
@@ -123,6 +138,15 @@ impl AccessRules {
     fn allows(&self, url: &Url) -> bool {
         let host = url.host_str().unwrap_or_default();
         self.allowed.contains(host) || place(url).is_some_and(|it| self.allowed.contains(&it))
+    }
+
+    fn has_token(&self, url: &Url) -> bool {
+        let server = match url.scheme() {
+            "https" => place(url),
+            "ssh" => url.host_str().map(str::to_owned),
+            _ => None,
+        };
+        server.is_some_and(|it| self.with_token.contains(&it))
     }
 
     /// Only a certificate proves that a name still leads to the server that the user meant.
@@ -206,6 +230,29 @@ mod tests {
             assert_eq!(rules.access(SpecifiedBy::Others, &url), access, "{url}");
             assert_eq!(rules.allows_token(&url), allows_token, "{url}");
         }
+    }
+
+    #[test]
+    fn a_token_allows_no_other_web_server_of_its_host_and_no_bucket() {
+        let server: Url = "https://forge.corp/".parse().unwrap();
+        let rules = |purpose| AccessRules::new(purpose, []).with_tokens([server.clone()]);
+        for (url, access) in [
+            ("https://forge.corp/a.zip", Access::Everything),
+            ("ssh://git@forge.corp:2222/a.git", Access::Everything),
+            ("https://forge.corp:8443/", Access::Public),
+            ("http://forge.corp/", Access::Public),
+            ("git://forge.corp/", Access::Public),
+        ] {
+            let url = url.parse().unwrap();
+            assert_eq!(
+                rules(Purpose::Published).access(SpecifiedBy::Others, &url),
+                access,
+                "{url}"
+            );
+            assert_eq!(rules(Purpose::Mended).access(SpecifiedBy::Others, &url), Access::Public);
+        }
+        let access = rules(Purpose::Published).access_to_bucket(SpecifiedBy::Others, &server);
+        assert_eq!(access, Access::Network);
     }
 
     #[test]

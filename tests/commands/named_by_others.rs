@@ -166,6 +166,12 @@ fn a_module_of_others_cannot_have_providers_of_an_inner_registry_published() {
     let words = "is on a private network, and you did not name it yourself";
     assert!(outcome.stderr.contains(words), "{outcome}");
     assert_eq!(inner.request_lines(), [""; 0]);
+    // The same holds if the module is installed.
+    scene.cx.write("root/main.tf", call("m", &address));
+    scene.run(["-C", "root", "install", "--modules-only"]).expect_code(0);
+    let outcome = scene.mirror(["--providers-only", "--root", "root"]).expect_code(13);
+    assert!(outcome.stderr.contains(words), "{outcome}");
+    assert_eq!(inner.request_lines(), [""; 0]);
     // The user may name it.
     scene.mirror([&address, &provider]).expect_code(0);
 }

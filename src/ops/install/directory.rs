@@ -7,6 +7,7 @@ use crate::address::Platform;
 use crate::config::ProviderRequest;
 use crate::disk::RootedPath;
 use crate::document::PackageId;
+use crate::http::SpecifiedBy;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::install::one::{Installer, Order, Placed};
 use crate::ops::mirror::plan::wanted;
@@ -44,6 +45,7 @@ pub async fn install_into_directory(
         previous: None,
         locked: Vec::new(),
         by: None,
+        host_by: SpecifiedBy::User,
     };
     let wishes: Vec<Wish> = request.requests.iter().map(wish).collect();
     let platforms = PlatformChoice::Listed(request.platforms.clone());

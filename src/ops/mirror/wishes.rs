@@ -10,6 +10,7 @@ use crate::address::{ProviderAddr, Tool};
 use crate::config::{ProviderRequest, RootModule, place_in_repository};
 use crate::document::{ProviderLock, Wants};
 use crate::hash::PackageHash;
+use crate::http::SpecifiedBy;
 use crate::ops::roots::lock_file::{adopted, read_lock_file, read_locks};
 use crate::ops::roots::requirements::root_requirements;
 use crate::ops::{Choice, OpError, Reporter, RootRequirements};
@@ -29,6 +30,8 @@ pub struct Wish {
     pub locked: Vec<PackageHash>,
     /// What needs the provider, for people who read the mirror's lists.
     pub by: Option<String>,
+    /// Who chose the provider's registry.
+    pub host_by: SpecifiedBy,
 }
 
 /// How many versions to mirror.
@@ -63,6 +66,7 @@ pub fn wishes_of_requests(
         previous: None,
         locked: Vec::new(),
         by: by.map(place_in_repository),
+        host_by: SpecifiedBy::User,
     };
     requests.into_iter().map(wish).collect()
 }
@@ -91,6 +95,7 @@ pub fn wishes_of_mirror(store: &MirrorStore) -> Result<Vec<Wish>, OpError> {
             previous: None,
             locked: Vec::new(),
             by: None,
+            host_by: SpecifiedBy::Others,
         }));
     }
     Ok(wishes)
@@ -154,7 +159,9 @@ pub(in crate::ops) fn wishes_of_required(
             Some(lock) => Choice::Exactly(lock.version.clone()),
             None => options.choice(),
         };
-        wishes.push(Wish { addr, constraints, choice, previous, locked, by: by.clone() });
+        let is_of_others = required.hosts_of_others.contains(addr.hostname());
+        let host_by = if is_of_others { SpecifiedBy::Others } else { SpecifiedBy::User };
+        wishes.push(Wish { addr, constraints, choice, previous, locked, by: by.clone(), host_by });
     }
     Ok(wishes)
 }
@@ -193,6 +200,7 @@ pub fn wishes_of_lock_file(
             // The other registry has different packages.
             locked: if addr == *locked { lock.hashes.clone() } else { Vec::new() },
             by: Some(place_in_repository(path)),
+            host_by: SpecifiedBy::User,
             addr,
         }
     };

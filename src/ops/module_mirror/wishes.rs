@@ -2,6 +2,7 @@
 
 use super::mirror_tree::{MirrorTree, Start};
 use super::{MirrorModulesRequest, mirror_modules};
+use crate::http::SpecifiedBy;
 use crate::ops::mirror::wishes::wishes_of_required;
 use crate::ops::roots::requirements::{Completeness, requirements_of_tree};
 use crate::ops::{ModuleOrigins, ModuleOutcome, OpError, Reporter, SilentReporter, Wish};
@@ -71,6 +72,7 @@ fn wishes_of_tree(
                 previous: None,
                 locked: Vec::new(),
                 by: Some(format!("{module} {version}")),
+                host_by: SpecifiedBy::Others,
             };
             Ok(required.into_iter().map(wish).collect())
         }

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use crate::address::{Platform, ProviderAddr, Tool};
 use crate::document::PackageId;
 use crate::failure::{ExitCode, Failure};
+use crate::http::SpecifiedBy;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::lock::lock_mirror;
 use crate::ops::{
@@ -184,6 +185,7 @@ fn to_fetch(
             previous: None,
             locked: Vec::new(),
             by: None,
+            host_by: SpecifiedBy::Others,
         });
     }
     fetches
