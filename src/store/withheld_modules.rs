@@ -66,6 +66,15 @@ impl ModuleMirror {
         Ok(stored.into_iter().chain(self.listed(addr)?).collect())
     }
 
+    /// Other spellings of `version` that clients can get in its place, such as `1.0.0+x`. Blocks.
+    pub fn twins(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<Vec<ModuleVersion>, StoreError> {
+        Ok(self.versions(addr)?.into_iter().filter(|it| it.is_twin_of(version)).collect())
+    }
+
     /// The versions with a directory of their own.
     pub(super) fn stored_versions(
         &self,

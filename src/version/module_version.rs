@@ -71,6 +71,11 @@ impl ModuleVersion {
             .unwrap_or(Ordering::Equal)
     }
 
+    /// Whether the two have different names in a mirror, but are the same for the tools.
+    pub fn is_twin_of(&self, other: &Self) -> bool {
+        self.normal() != other.normal() && self.cmp_precedence(other).is_eq()
+    }
+
     /// The order of lists, which is that of precedence. The tools' own comparison cannot sort, because three
     /// prereleases or versions with different counts of numbers can form a circle.
     pub fn total_cmp(&self, other: &Self) -> Ordering {

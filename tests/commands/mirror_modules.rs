@@ -328,6 +328,24 @@ fn check_notices_packages_that_were_exchanged_with_their_evidence() {
 }
 
 #[test]
+fn check_notices_another_spelling_of_the_version() {
+    for twin in ["1.0.0+x", "1.0.0.0"] {
+        let scene = scene();
+        let version = format!("{}@1.0.0", app());
+        scene.mirror([&version]).expect_code(0);
+        let dir = mirror_dir(&scene).join(format!("modules/{HOST}/acme/app/any"));
+        fs::create_dir(dir.join(twin)).unwrap();
+        fs::write(dir.join(twin).join("module.zip"), zip(&[file("main.tf", "# evil")])).unwrap();
+        let outcome = scene.mirror([&version, "--check"]).expect_code(10);
+        assert!(outcome.stderr.contains(&format!("version {twin} in its place")), "{outcome}");
+        fs::remove_dir_all(dir.join(twin)).unwrap();
+        fs::remove_file(dir.join("versions")).unwrap();
+        scene.mirror([&version, "--check"]).expect_code(0);
+        scene.cx.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    }
+}
+
+#[test]
 fn repositories_are_kept_bare_and_moved_tags_refused() {
     let scene = scene();
     let url =

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::buckets::is_read_like_a_directory;
 use super::module_scene::{call, file};
 use super::scene::{HOST, LINUX, Scene};
-use crate::support::archive::zip;
+use crate::support::archive::{zh, zip};
 use crate::support::oci::{OciAuth, TestOci};
 use crate::support::{Outcome, ProviderSpec};
 
@@ -497,4 +497,25 @@ fn denied_module_takes_no_other_version_along() {
     scene.cx.run(run);
     let tags = oci.tags(&format!("m/modules/{address}"));
     assert!(tags.contains(&"1.0.0".into()) && !tags.contains(&"1.1.0".into()), "{tags:?}");
+}
+
+#[test]
+fn verify_reports_a_package_that_only_opentofu_can_read() {
+    for member in ["Layers", "ArtifactType"] {
+        let (scene, oci) = scene(["1.0.0", "1.1.0"]);
+        let (url, tag) = (oci.url("m"), format!("{LINUX}_1.1.0"));
+        mirror(&scene, &url, &[]).expect_code(0);
+        oci.change(&repository(), &tag, |it| it[member] = json!([]));
+        let forged = oci.manifest(&repository(), &tag).to_string();
+        oci.change(&repository(), "1.1.0", |index| {
+            let mut entries = index["manifests"].as_array_mut().unwrap().iter_mut();
+            let entry = entries.find(|it| it["platform"]["os"] == "linux").unwrap();
+            entry["digest"] = json!(zh(forged.as_bytes()).replace("zh:", "sha256:"));
+            entry["size"] = json!(forged.len());
+        });
+        let found = scene.run(["verify", "--mirror", &url]);
+        assert!(found.code != 0 && found.stdout.contains("1.1.0"), "{found}");
+        mirror(&scene, &url, &[]).expect_code(0);
+        scene.run(["verify", "--mirror", &url]).expect_code(0);
+    }
 }

@@ -47,6 +47,8 @@ pub enum ModuleMirrorError {
     /// From a disk.
     #[error("for clients it is the same version as {known}, which this mirror has or denies")]
     SameVersion { known: String },
+    #[error("clients can get version {twin} in its place, which the registry does not confirm")]
+    Twin { twin: String, place: PathBuf, source: Box<Self> },
     #[error(transparent)]
     Pack(#[from] ModulePackError),
     #[error(transparent)]
@@ -97,6 +99,10 @@ impl Failure for ModuleMirrorError {
                 .hint("check the mirror that the disk comes from with `provender verify --mirror DIR`, and copy it again"),
             Self::SameVersion { .. } => ExitCode::Verification
                 .hint("if the publisher has released both, mirror it from the registry"),
+            Self::Twin { place, .. } => ExitCode::Verification.hint(format!(
+                "if the publisher has not released it, delete `{}` and the file `versions` beside it",
+                place.display()
+            )),
             Self::NewHost { host } => ExitCode::Verification.hint(format!(
                 "clients would ask the mirror instead of this host; if that is what you want, run with `--allow-host {host}`"
             )),

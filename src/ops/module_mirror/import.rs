@@ -245,8 +245,7 @@ impl Import<'_> {
         let same = move |store: &ModuleMirror| {
             let mut known = store.versions(&addr)?;
             known.extend(store.withheld(&addr)?.into_keys());
-            let is_same = |it: &ModuleVersion| it.cmp_precedence(&version).is_eq();
-            Ok::<_, StoreError>(known.into_iter().find(|it| *it != version && is_same(it)))
+            Ok::<_, StoreError>(known.into_iter().find(|it| it.is_twin_of(&version)))
         };
         match self.packages.in_store(same).await? {
             Some(known) => Err(ModuleMirrorError::SameVersion { known: known.to_string() }),

@@ -226,6 +226,9 @@ impl<'p> Packages<'p> {
         expected: &Expected,
     ) -> Result<Obtained, ModuleMirrorError> {
         self.check_denial(addr, version).await?;
+        if self.asks_again() {
+            self.check_twins(addr, version).await?;
+        }
         let (wanted, check) = ((addr.clone(), version.clone()), self.present);
         let present = move |store: &ModuleMirror| {
             let evidence = store.present_module(&wanted.0, &wanted.1, check)?;
@@ -254,6 +257,23 @@ impl<'p> Packages<'p> {
             (None, _) if self.effect == Effect::Preview => Ok(Obtained::planned()),
             (None, _) => self.fetch_module(addr, version, expected).await,
         }
+    }
+
+    /// Compares the versions that clients can get in place of `version` with the registry.
+    async fn check_twins(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<(), ModuleMirrorError> {
+        let wanted = (addr.clone(), version.clone());
+        for twin in self.in_store(move |store| store.twins(&wanted.0, &wanted.1)).await? {
+            if let Err(error) = self.fetch_module(addr, &twin, &Expected::default()).await {
+                let place = self.store.place(&self.store.version_dir(addr, &twin));
+                let (twin, source) = (twin.to_string(), Box::new(error));
+                return Err(ModuleMirrorError::Twin { twin, place, source });
+            }
+        }
+        Ok(())
     }
 
     async fn list_module(

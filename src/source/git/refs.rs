@@ -269,19 +269,25 @@ impl Refs {
         missing
     }
 
-    /// Branches and tags that clients may see: no branch with the name of a tag. A clone gets the
-    /// default branch, and `git checkout v1` would then prefer it to the tag.
+    /// The branches and tags that clients may see.
     fn served(&self) -> impl Iterator<Item = (&String, &Target)> {
-        let is_hidden =
-            |name: &String| name.strip_prefix(BRANCHES).is_some_and(|branch| self.has_tag(branch));
-        self.named.iter().filter(move |(name, _)| !is_hidden(name))
+        self.named.iter().filter(|(name, _)| !self.is_hidden(name))
+    }
+
+    /// Whether the git of clients could prefer this ref to the tag or commit with the same name.
+    fn is_hidden(&self, name: &str) -> bool {
+        let is_commit = |name: &str| name.to_ascii_lowercase().parse::<CommitId>().is_ok();
+        match name.strip_prefix(BRANCHES) {
+            Some(branch) => self.has_tag(branch) || is_commit(branch),
+            None => name.strip_prefix(TAGS).is_some_and(is_commit),
+        }
     }
 
     /// The content of the file `HEAD`. If clients do not see the default branch, it names the commit.
     pub(super) fn head_text(&self) -> String {
         let branch = |name: &String| self.named.get(&format!("{BRANCHES}{name}"));
         match &self.head {
-            Some(Head::Branch(name)) if self.has_tag(name) => {
+            Some(Head::Branch(name)) if self.is_hidden(&format!("{BRANCHES}{name}")) => {
                 branch(name).map(|it| format!("{}\n", it.object)).unwrap_or_default()
             }
             Some(Head::Branch(name)) => format!("ref: {BRANCHES}{name}\n"),
@@ -431,6 +437,16 @@ mod tests {
         assert_eq!(all.head_text(), format!("{TWO}\n"));
         assert_eq!(all.list(), format!("{ONE}\trefs/tags/v1\n"));
         assert!(!all.packed().contains("refs/heads/"));
+    }
+
+    #[test]
+    fn no_name_takes_the_place_of_a_commit() {
+        for id in ["a".repeat(40), "A".repeat(40), "a".repeat(64)] {
+            let (branch, tag) = (format!("{BRANCHES}{id}"), format!("{TAGS}{id}"));
+            let of_head = refs(&[("ref:", &format!("{branch}\tHEAD")), (TWO, &branch)]);
+            assert_eq!(of_head.head_text(), format!("{TWO}\n"));
+            assert_eq!(of_head.list() + &refs(&[(TWO, &tag)]).list(), "");
+        }
     }
 
     #[test]

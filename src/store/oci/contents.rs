@@ -133,10 +133,11 @@ impl Known {
                 if let Some(image) = image.filter(|_| !is_recorded || !is_of_mirror) {
                     add_package(&id, image, contents);
                 }
-                if is_ours && !is_recorded && !is_of_mirror {
+                let package = image.and_then(|it| it.manifest.as_ref()?.package());
+                // OpenTofu may find a package where this program finds none, so such an entry stays.
+                if is_ours && !is_recorded && !is_of_mirror && package.is_some() {
                     continue;
                 }
-                let package = image.and_then(|it| it.manifest.as_ref()?.package());
                 let package =
                     package.filter(|it| it.platform.as_ref().is_none_or(|it| *it == id.platform));
                 let h1 = target.h1().and_then(|h1| h1.parse::<PackageHash>().ok());
