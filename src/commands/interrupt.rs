@@ -63,9 +63,8 @@ fn say(last_words: impl FnOnce() + Send + 'static) {
         last_words();
         sender.send(())
     });
-    if said.recv_timeout(LAST_WORDS).is_err() {
-        log::debug!("the output is not read");
-    }
+    // Logging a failure would block, too.
+    let _said = said.recv_timeout(LAST_WORDS);
 }
 
 #[expect(clippy::exit, reason = "nothing else ends a computation")]

@@ -3,7 +3,7 @@
 #![cfg(unix)]
 
 use std::io::Read;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use super::scene::{LINUX, Scene, shows};
 use crate::support::process::Running;
@@ -154,11 +154,12 @@ fn interrupt_ends_a_command_whose_output_nobody_reads() {
         let name = format!("TF_TOKEN_{}{number}_example", "a".repeat(50));
         scene.cx.env(name, "token");
     }
-    let mut command = scene.cx.command(["auth", "status"]);
-    command.stdout(Stdio::piped()).stderr(Stdio::null());
+    let mut command = scene.cx.command(["auth", "status", "-vv"]);
+    let (mut answer, both) = std::io::pipe().unwrap();
+    command.stdout(both.try_clone().unwrap()).stderr(both);
     let mut child = command.spawn().unwrap();
-    let mut answer = child.stdout.take().unwrap();
-    answer.read_exact(&mut [0]).unwrap();
+    // The log comes first.
+    answer.read_exact(&mut [0; 4096]).unwrap();
     let sent = Command::new("kill").args(["-INT", &child.id().to_string()]).status();
     assert!(sent.unwrap().success());
     assert_eq!(child.wait().unwrap().code(), Some(130));
