@@ -539,6 +539,7 @@ fn logins_of_all_forms_work_and_are_on_no_command_line() {
         ("ci:hunter2", true, "Basic Y2k6aHVudGVyMg=="),
         ("hunter2", true, "Basic aHVudGVyMjo="),
         ("hunter2", false, "Basic aHVudGVyMjo="),
+        (":hunter2", false, "Basic Omh1bnRlcjI="),
     ] {
         let mut scene = ModuleScene::new();
         let repository = scene.repository("net");

@@ -26,6 +26,8 @@ use std::process::Stdio;
 use std::sync::{Mutex, Once, PoisonError};
 use std::time::Duration;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::{ChildStdin, Command};
 use tokio::sync::Semaphore;
@@ -321,7 +323,12 @@ fn write_private(path: &RootedPath, text: &str) -> Result<(), DiskError> {
 /// helpers.
 fn settings_of(login: &GitLogin) -> String {
     let server = quoted(&login.server);
-    match login.password {
+    match &login.password {
+        // Git does not send the password of a helper without a user name.
+        Some(password) if login.user.is_empty() => {
+            let encoded = STANDARD.encode(format!(":{}", password.expose()));
+            format!("[http {server}]\n\textraHeader = Authorization: Basic {encoded}\n")
+        }
         Some(_) => format!("[credential {server}]\n\thelper =\n\thelper = {}\n", quoted(HELPER)),
         None => format!("[credential {server}]\n\tusername = {}\n", quoted(&login.user)),
     }
