@@ -247,7 +247,11 @@ impl HttpGetter {
             ExitCode::Remote.error(format!("`{file}` has no checksum for `{name}`"))
         };
         let sums_url = Url::parse(sums).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-        let sums_url = self.http.logged_in(&sums_url.ok_or_else(bad)?);
+        let not_on_the_web = || {
+            let error = format!("the checksum file `{}` is not on a web server", shortened(sums));
+            ExitCode::Local.error(error).hint("use an https URL, or write `checksum=sha256:DIGEST`")
+        };
+        let sums_url = self.http.logged_in(&sums_url.ok_or_else(not_on_the_web)?);
         let request = GetRequest { retry: self.retry, ..GetRequest::new(sums_url, SUMS_CAP) };
         let answer = self.http.get(&request).await.map_err(ModuleFetchError::http)?;
         if !answer.is_success() {
