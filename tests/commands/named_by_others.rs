@@ -354,6 +354,24 @@ fn askpass_is_not_asked_for_a_host_that_others_name() {
 }
 
 #[test]
+fn git_lfs_has_no_logins_for_a_server_that_others_name() {
+    let guarded = Guarded::new();
+    let seen = guarded.scene.cx.path("seen");
+    let filter = format!("cat ~/.netrc >{}; cat", seen.display());
+    guarded.git_settings(&format!("[filter \"lfs\"]\nsmudge = \"{filter}\"\n"));
+    guarded.scene.cx.write("../large.git/.gitattributes", "big filter=lfs\n");
+    guarded.scene.cx.write("../large.git/big", "x");
+    let repository = guarded.repository("large.git", "# large\n", None);
+    publish(&guarded.scene, "acme/evil/any", &["1.0.0"], &[]);
+    locate(&guarded.scene, "acme/evil/any", "1.0.0", &repository);
+    for (source, has_login) in [(format!("{HOST}/acme/evil/any"), false), (repository, true)] {
+        guarded.scene.cx.write("root/main.tf", call("m", &source));
+        guarded.scene.run(["-C", "root", "install", "--no-cache"]).expect_code(0);
+        assert_eq!(fs::read_to_string(&seen).unwrap().contains("hunter2"), has_login, "{source}");
+    }
+}
+
+#[test]
 fn a_setting_that_changes_only_the_scheme_allows_no_host() {
     let guarded = Guarded::new();
     guarded.logins("default login ci password hunter2\n");

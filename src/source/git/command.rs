@@ -35,7 +35,7 @@ use tokio::time::Instant;
 
 use super::effort::{Effort, Footprint, Run, TotalEffort};
 use super::git_access::{ALIAS, GitAccess, quoted};
-use super::lfs::WITHOUT_LFS;
+use super::lfs::{Lfs, WITHOUT_LFS};
 use super::on_disk::make_view;
 use super::source::{GitLogin, GitSource};
 use super::words::Words;
@@ -162,8 +162,8 @@ pub(super) struct Workspace {
     effort: Effort,
     total: TotalEffort,
     footprint: Footprint,
-    /// The settings for git-lfs, if it may run.
-    pub(super) lfs: Option<Vec<String>>,
+    /// `None` if git-lfs must not run.
+    pub(super) lfs: Option<Lfs>,
 }
 
 /// How git accesses the server of a source.
@@ -408,13 +408,17 @@ impl Workspace {
         work_tree: &Path,
         arguments: &[&str],
     ) -> Result<(), ModuleFetchError> {
-        let lfs = self.lfs.clone().unwrap_or_else(|| WITHOUT_LFS.map(str::to_owned).into());
+        let without = || WITHOUT_LFS.map(str::to_owned).into();
+        let lfs = self.lfs.as_ref().map_or_else(without, |lfs| lfs.settings.clone());
         let mut command = self.command(&[]);
         command.args(lfs.iter().flat_map(|setting| ["-c", setting])).args(arguments);
         // Other runs get these files from the package cache.
         command.env("GIT_WORK_TREE", work_tree).env_remove("GIT_LFS_SKIP_SMUDGE");
         let sink: Sink<'_> = &mut |_| Ok(());
-        self.run(&mut command, Reach::Local, Input::Nothing, sink).await
+        match (self.run(&mut command, Reach::Local, Input::Nothing, sink).await, &self.lfs) {
+            (Err(error), Some(lfs)) => Err(lfs.explained(error)),
+            (written, _) => written,
+        }
     }
 
     fn command(&self, arguments: &[&str]) -> Command {

@@ -24,8 +24,7 @@ const MAX_HOPS: usize = 5;
 const LIST: &str = "/info/refs";
 
 /// The settings for proxies, TLS and git-lfs.
-const FOR_GUESTS: &str =
-    r"^(http\..*(proxy.*|sslcainfo|sslcapath|sslverify|sslbackend)|filter\.lfs\..*)$";
+const FOR_GUESTS: &str = r"^(http\..*(proxy.*|sslcainfo|sslcapath|sslverify|sslbackend)|filter\.lfs\..*|lfs\.transfer\.max.*)$";
 
 /// Stands for an address that `insteadOf` was already applied to, so that git does not apply it again.
 pub(super) const ALIAS: &str = "https://provender.invalid/repository";
@@ -188,7 +187,7 @@ impl GitProgram {
         };
         let source = source.replaced_by(address)?;
         if url.password().is_some() && !self.may_log_in(&url, Access::Everything, true) {
-            return Ok(GitSource { git_access: GitAccess::Guest(self.guest().await?), ..source });
+            return self.as_guest(source).await;
         }
         Ok(source)
     }
@@ -220,18 +219,9 @@ impl GitProgram {
         Ok(GitSource { git_access, ..source })
     }
 
-    /// Restricts an admitted source whose repository names another server for git-lfs.
-    pub(super) async fn for_any_server(
-        &self,
-        source: &GitSource,
-        settings: &UserSettings,
-    ) -> Result<GitSource, ModuleFetchError> {
-        let is_guest = matches!(source.git_access, GitAccess::Guest(_))
-            || self.netrc.iter().any(|login| login.place.is_none())
-            || settings.have_login_for_any_host();
-        let git_access =
-            if is_guest { GitAccess::Guest(self.guest().await?) } else { GitAccess::OfThisHost };
-        Ok(GitSource { git_access, ..source.clone() })
+    /// The source without the user's settings and logins.
+    pub(super) async fn as_guest(&self, source: GitSource) -> Result<GitSource, ModuleFetchError> {
+        Ok(GitSource { git_access: GitAccess::Guest(self.guest().await?), ..source })
     }
 
     /// Whether git may look up the credentials for `url` itself. It uses the first entry in

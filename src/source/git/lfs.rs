@@ -3,7 +3,8 @@
 //! Git-lfs obeys the file `.lfsconfig` of a repository. Attacks and answers:
 //! - *Settings that run a command or read the disk*: git-lfs works in another directory, whose
 //!   `.lfsconfig` has nothing but the address of a web server.
-//! - *A server that wants the user's logins*: it is judged like any address that others name.
+//! - *A server that wants the user's logins*: git-lfs follows it to any address, with any login. So it runs
+//!   without the user's settings, unless the user has named or allowed its server.
 //! - *Private files for a mirror*: `mirror` never runs git-lfs.
 
 use std::path::Path;
@@ -13,15 +14,20 @@ use url::Url;
 use super::command::{GitProgram, Input, Reach, Workspace};
 use super::git_access::{is_web, quoted};
 use super::source::GitSource;
+use super::user_settings::UserSettings;
 use crate::disk::Boundary;
 use crate::document::CommitId;
-use crate::http::{Access, Purpose, SpecifiedBy};
+use crate::failure::ExitCode;
+use crate::http::{Access, Client, Purpose, SpecifiedBy, place_of};
 use crate::secret::masked_url;
 use crate::source::ModuleFetchError;
 
 /// The settings for a checkout without git-lfs.
 pub(super) const WITHOUT_LFS: [&str; 4] =
     ["filter.lfs.smudge=", "filter.lfs.clean=", "filter.lfs.process=", "filter.lfs.required=false"];
+
+/// A lock and the package cache need all files, whatever the user's checkouts leave out.
+const ALL_FILES: [&str; 2] = ["lfs.fetchinclude=", "lfs.fetchexclude="];
 
 /// Makes git-lfs fail if it has anything to download.
 const OFFLINE: &str = "lfs.url=file:///not/available/offline";
@@ -30,6 +36,33 @@ const OFFLINE: &str = "lfs.url=file:///not/available/offline";
 const IN_CLONE: &str = r#"cd "$GIT_DIR/.." && export GIT_WORK_TREE="$PWD" || exit;"#;
 
 const ATTRIBUTES_CAP: u64 = 1 << 20;
+
+/// How git-lfs runs.
+#[derive(Debug)]
+pub(super) struct Lfs {
+    pub(super) settings: Vec<String>,
+    /// Its server, if that gets none of the user's logins.
+    withheld_from: Option<Url>,
+}
+
+impl Lfs {
+    /// Says why, if a checkout may have failed for want of a login. Some servers then deny having the files.
+    pub(super) fn explained(&self, error: ModuleFetchError) -> ModuleFetchError {
+        match (&self.withheld_from, &error) {
+            (Some(server), _) if error.is_about_git_login() => ModuleFetchError::withheld(server),
+            (Some(server), ModuleFetchError::Git { words, .. })
+                if words.contains("batch response") =>
+            {
+                let place = place_of(server).unwrap_or_default();
+                let hint = format!(
+                    "git-lfs ran without your logins; to use them, add `--allow-host {place}`"
+                );
+                ExitCode::Remote.error(error.to_string()).hint(hint).into()
+            }
+            (_, _) => error,
+        }
+    }
+}
 
 impl GitProgram {
     /// Enables git-lfs for the checkout of `commit`, which came from the admitted `source`.
@@ -44,7 +77,8 @@ impl GitProgram {
         }
         let settings = workspace.settings(source).await?;
         let filters = ["filter.lfs.smudge", "filter.lfs.clean", "filter.lfs.process"].into_iter();
-        let moved = |key| Some(format!("{key}={IN_CLONE} {}", settings.value(key)?));
+        let moved =
+            |key| Some(format!("{key}={IN_CLONE} {}", settings.value(key)?.replace(" --skip", "")));
         let mut filters: Vec<String> = filters.filter_map(moved).collect();
         if filters.is_empty() {
             return Ok(());
@@ -52,20 +86,38 @@ impl GitProgram {
         let server = server_in(workspace, commit).await;
         let text = server.as_ref().map(|url| format!("[lfs]\n\turl = {}\n", quoted(url.as_str())));
         workspace.write_to_clone(".lfsconfig", &text.unwrap_or_default())?;
-        match (&self.http, server) {
-            (None, _) => filters.push(OFFLINE.to_owned()),
-            (Some(http), Some(url))
-                if http.rules().access(SpecifiedBy::Others, &url) < Access::Everything
-                    && source.asked_url().is_none_or(|own| own.origin() != url.origin()) =>
-            {
-                let restricted = self.for_any_server(source, &settings).await?;
-                self.prepare(workspace, &restricted).await?;
-            }
-            (Some(_), _) => {}
+        filters.extend(ALL_FILES.map(str::to_owned));
+        filters.extend(self.http.is_none().then(|| OFFLINE.to_owned()));
+        let withheld_from = match &self.http {
+            Some(http) => server_of_others(http, source, server, &settings)?,
+            None => None,
+        };
+        if withheld_from.is_some() {
+            self.prepare(workspace, &self.as_guest(source.clone()).await?).await?;
         }
-        workspace.lfs = Some(filters);
+        workspace.lfs = Some(Lfs { settings: filters, withheld_from });
         Ok(())
     }
+}
+
+/// The address that git-lfs starts from, unless the user has named or allowed it. `configured` is the one in
+/// `.lfsconfig`.
+fn server_of_others(
+    http: &Client,
+    source: &GitSource,
+    configured: Option<Url>,
+    settings: &UserSettings,
+) -> Result<Option<Url>, ModuleFetchError> {
+    let own = source.asked_url();
+    let is_elsewhere = |url: &Url| own.as_ref().is_none_or(|own| own.origin() != url.origin());
+    let (url, by) = match configured.filter(is_elsewhere) {
+        Some(url) => (Some(url), SpecifiedBy::Others),
+        None if settings.replace(&source.url)?.is_some_and(|it| it.names_server) => {
+            return Ok(None);
+        }
+        None => (own, source.by),
+    };
+    Ok(url.filter(|url| http.rules().access(by, url) < Access::Everything))
 }
 
 /// The web server that the `.lfsconfig` of a commit names.
