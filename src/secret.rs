@@ -20,17 +20,29 @@ impl Secret {
         Self(text.into())
     }
 
-    /// Masks the secret in the answer of a server, which may repeat it in words that are shown.
+    /// Whether the secret could be part of any text by chance.
+    pub fn is_short(&self) -> bool {
+        self.0.len() < 8
+    }
+
+    /// Masks the secret in the answer of a server, which may repeat it in words that are shown. A short one
+    /// is only masked as a whole word.
     #[must_use]
     pub fn masked_in(&self, answer: Vec<u8>) -> Vec<u8> {
-        /// Shorter ones could be part of any word.
-        const SHORTEST: usize = 8;
-        match std::str::from_utf8(&answer) {
-            Ok(text) if self.0.len() >= SHORTEST && text.contains(&self.0) => {
-                text.replace(&self.0, "***").into_bytes()
-            }
-            Ok(_) | Err(_) => answer,
+        let text = std::str::from_utf8(&answer).unwrap_or_default();
+        if self.0.is_empty() || !text.contains(&self.0) {
+            return answer;
         }
+        let (mut shown, mut end) = (String::new(), 0);
+        for (start, found) in text.match_indices(&self.0) {
+            let is_in_word = text[..start].ends_with(char::is_alphanumeric)
+                || text[start + found.len()..].starts_with(char::is_alphanumeric);
+            if !(self.is_short() && is_in_word) {
+                shown.extend([&text[end..start], "***"]);
+                end = start + found.len();
+            }
+        }
+        (shown + &text[end..]).into_bytes()
     }
 
     /// The secret itself. Only for the code that sends it.
@@ -90,6 +102,10 @@ mod tests {
         let answer = |text: &str| Secret::new("s3cret-t0ken").masked_in(text.into());
         assert_eq!(answer("s3cret-t0ken has expired"), b"*** has expired");
         assert_eq!(answer("another"), b"another");
+        assert_eq!(
+            Secret::new("pass").masked_in("bad password u:pass".into()),
+            b"bad password u:***"
+        );
     }
 
     #[test]

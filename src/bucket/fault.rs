@@ -158,8 +158,9 @@ pub(super) fn setup_fault(
     error: &object_store::Error,
 ) -> DiskError {
     let cause = error.source().map_or_else(|| error.to_string(), ToString::to_string);
-    // A variable for the path of a key may contain the key itself.
-    let cause = cause.split_once('{').map_or(cause.clone(), |(start, _)| format!("{start}***"));
+    // A variable for the path of a key may contain the key itself, and errors about a key file quote it.
+    let cause =
+        cause.split_once(['{', '"']).map_or(cause.clone(), |(start, _)| format!("{start}***"));
     let message = format!("its settings in the environment cannot be used: {cause}");
     let advice = ExitCode::Authentication.hint(kind.credentials_hint());
     DiskError::on("open", place)(io::Error::other(RemoteFault { message, advice }))

@@ -160,9 +160,17 @@ fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
         "AZURE_STORAGE_ENDPOINT",
         "AZURE_ENDPOINT",
     ];
+    const IN_HEADERS: [&str; 6] = [
+        environment::AWS_ACCESS_KEY_ID,
+        environment::AWS_SESSION_TOKEN,
+        environment::GOOGLE_OAUTH_ACCESS_TOKEN,
+        "AWS_TOKEN",
+        "AZURE_STORAGE_TOKEN",
+        "GOOGLE_BEARER_TOKEN",
+    ];
     let mut servers = SERVERS.iter().chain(&environment::AWS_ENDPOINTS);
     let is_server = *name == environment::GOOGLE_BASE_URL || servers.any(|server| server == name);
-    let is_key = [environment::AWS_ACCESS_KEY_ID, environment::AWS_SESSION_TOKEN].contains(name);
+    let is_key = IN_HEADERS.contains(name);
     let is_of_url = |c: char| c.is_ascii_alphanumeric() || "-._~:/?#[]@!$&'()*+,;=%".contains(c);
     let is_url =
         value.chars().all(is_of_url) && value.parse::<Url>().is_ok_and(|url| url.has_host());
@@ -212,7 +220,9 @@ mod tests {
             assert_eq!(value.is_empty() || result.is_ok(), is_usable, "{value}");
         }
         check_variable(&("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "true")).unwrap();
-        check_variable(&("AWS_ACCESS_KEY_ID", "a\n")).unwrap_err();
+        for name in ["AWS_ACCESS_KEY_ID", "GOOGLE_OAUTH_ACCESS_TOKEN", "AZURE_STORAGE_TOKEN"] {
+            check_variable(&(name, "a\n")).unwrap_err();
+        }
     }
 
     #[test]

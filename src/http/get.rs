@@ -6,6 +6,7 @@ use reqwest::Method;
 use reqwest::header::{ACCEPT, HeaderMap, HeaderName, HeaderValue};
 use url::Url;
 
+use super::login::secrets_of;
 use crate::http::answer::{text, texts};
 use crate::http::client::Limits;
 use crate::http::exchange::{AttemptError, Outgoing, Reply, exchange, receive, refuse_encoding};
@@ -125,9 +126,11 @@ impl Client {
         let work = async {
             let reply = exchange(self, self.documents(), outgoing).await?;
             let mut answer = read_answer(reply, request.cap, request.overflow, limits).await?;
-            if let Some(token) = request.bearer {
-                answer.body = token.masked_in(answer.body);
-            }
+            let secrets = request.bearer.cloned().into_iter().chain(secrets_of(&request.url));
+            // Masking a short secret could damage a document.
+            let is_document = answer.is_success();
+            let secrets = secrets.filter(|it| !(is_document && it.is_short()));
+            answer.body = secrets.fold(answer.body, |body, secret| secret.masked_in(body));
             Ok(answer)
         };
         let limit = self.request_timeout().map(|limit| limit + outgoing.time_to_send());

@@ -1,7 +1,10 @@
 //! Finds the user name and password for the URL of a package (facts/providers 2.9).
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use url::Url;
 
+use crate::address::unescape;
 use crate::http::access::place;
 use crate::http::{Access, Client, Login, realm};
 use crate::secret::Secret;
@@ -15,6 +18,15 @@ pub fn set_login(url: &mut Url, name: &str, password: &Secret) {
     // Both calls fail only for URLs without a host, which have no login.
     let _ = url.set_username(&name.replace('%', "%25"));
     let _ = url.set_password(Some(&password.expose().replace('%', "%25")));
+}
+
+/// The password in a URL, and the encoded login that is sent for it.
+pub(super) fn secrets_of(url: &Url) -> Vec<Secret> {
+    let Some(password) = url.password().and_then(unescape) else {
+        return Vec::new();
+    };
+    let login = [&unescape(url.username()).unwrap_or_default()[..], &password].join(&b':');
+    vec![Secret::new(STANDARD.encode(login)), Secret::new(String::from_utf8_lossy(&password))]
 }
 
 /// Adds the login for the host and port to `url`, unless the URL has its own, or it is not safe to

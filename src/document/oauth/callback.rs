@@ -61,7 +61,7 @@ pub enum CallbackError {
     Empty,
     /// The pasted text is not a callback URL.
     #[error(
-        "it is not a `http://localhost:PORT{CALLBACK_PATH}?...` URL with the port of this login"
+        "it is not a URL with the host `localhost`, the port of this login and the path `{CALLBACK_PATH}`"
     )]
     Place,
 }

@@ -185,3 +185,13 @@ async fn posted_form_is_sent_once_and_redirects_are_answers() {
     assert!(requests[0].starts_with("post /token?x=1 http/1.1\r\n"), "{requests:?}");
     assert!(requests[0].ends_with("\r\n\r\ncode=a+b%26c&code_verifier=v"), "{requests:?}");
 }
+
+#[tokio::test]
+async fn error_that_repeats_a_password_does_not_show_it() {
+    let server =
+        Server::start(|_, _| Reaction::answer(400, &[], "bad p@w in Basic dTpwQHc=")).await;
+    let mut url = server.url("/");
+    crate::http::set_login(&mut url, "u", &crate::secret::Secret::new("p@w"));
+    let answer = client().get(&GetRequest::new(url, 100)).await.unwrap();
+    assert_eq!(String::from_utf8_lossy(&answer.body), "bad *** in Basic ***");
+}

@@ -15,7 +15,7 @@ use crate::document::{ArtifactType, JsonError, LARGEST_MANIFEST, OciManifest};
 use crate::hash::Sha256Digest;
 use crate::http::{
     Answer, Client, Content, GetRequest, Method, PostRequest, RetryPolicy, SpecifiedBy,
-    is_same_realm, may_carry_token, set_login,
+    is_same_realm, set_login,
 };
 use crate::secret::{RedactedUrl, Secret};
 
@@ -315,7 +315,18 @@ impl OciRegistry {
             ..GetRequest::new(url, call.cap)
         };
         let http = self.http.specified_by(by);
-        Ok(http.send(call.method.clone(), call.content.clone(), &request).await?)
+        let mut answer = http.send(call.method.clone(), call.content.clone(), &request).await?;
+        if key.is_some() && !answer.is_success() {
+            // The registry may also know what its token server got.
+            if let Some(
+                OciLogin::Password { password: secret, .. }
+                | OciLogin::Token { refresh: Some(secret), .. },
+            ) = self.login(call.repository).await?
+            {
+                answer.body = secret.masked_in(answer.body);
+            }
+        }
+        Ok(answer)
     }
 
     /// What the registry has asked for so far.
@@ -390,7 +401,7 @@ impl OciRegistry {
         let Challenge::Bearer { realm, service, scope } = challenge else {
             return Ok(None);
         };
-        let Some(mut url) = Url::parse(&realm).ok().filter(may_carry_token) else {
+        let Some(mut url) = Url::parse(&realm).ok().filter(|url| url.scheme() == "https") else {
             let url = url_of(repository, "");
             return Err(OciError::UnsafeTokenServer { url: RedactedUrl::of(&url) });
         };
@@ -408,7 +419,13 @@ impl OciRegistry {
                 ("scope", &scope),
                 ("refresh_token", refresh.expose()),
             ];
-            http.post_form(&PostRequest { url, fields: &fields, cap: TOKEN_CAP }).await?
+            let answer =
+                http.post_form(&PostRequest { url, fields: &fields, cap: TOKEN_CAP }).await?;
+            if answer.is_success() {
+                answer
+            } else {
+                Answer { body: refresh.masked_in(answer.body), ..answer }
+            }
         } else {
             url.query_pairs_mut().append_pair("service", &service).append_pair("scope", &scope);
             if let Some(OciLogin::Password { username, password }) = login {
