@@ -63,6 +63,17 @@ fn login_and_logout_go_through_the_helper() {
 }
 
 #[test]
+fn logout_reports_a_token_of_the_helper_that_the_file_has_hidden() {
+    let scene = LoginScene::new();
+    scene.log_in();
+    install(&scene, SCRIPT);
+    let host = scene.host();
+    fs::write(plugins(&scene).join(format!("token.{host}")), r#"{"token": "other"}"#).unwrap();
+    let outcome = scene.run(["logout", &host]).expect_code(0);
+    assert!(outcome.stdout.contains("helper `foo` still provides a token"), "{outcome}");
+}
+
+#[test]
 fn helper_in_the_repository_never_runs() {
     let mut scene = LoginScene::new();
     configure(&scene, "foo");

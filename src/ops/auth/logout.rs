@@ -21,6 +21,7 @@ pub async fn log_out(
     helper: Option<Result<CredentialsHelper, HelperError>>,
     dialog: &dyn LoginDialog,
 ) -> Result<LogoutOutcome, LoginError> {
+    let installed = helper.as_ref().and_then(|it| it.as_ref().ok()).cloned();
     let storage = Storage::of(host, parts.config, parts.file.as_deref(), helper)?;
     // A helper does not report whether it had a token, so this asks for the token first.
     let is_known = match &storage {
@@ -29,11 +30,23 @@ pub async fn log_out(
     };
     let edited =
         if is_known { storage.forget(host).await? } else { crate::auth::Edited::default() };
+    if edited.replaced_link {
+        dialog.warning(&format!(
+            "{storage} was a symbolic link and is now a regular file; its old target still has the token"
+        ));
+    }
     forget_old_sessions(parts, dialog).await;
+    let mut remaining = remaining(host, parts);
+    if let (None, Storage::File(_), Some(helper)) = (&remaining, &storage, installed) {
+        // The token in the file has hidden that of the helper.
+        let source = CredentialsSource::Helper(helper.name().to_owned());
+        let found = Storage::Helper(helper).get(host).await;
+        remaining = found.is_ok_and(|token| token.is_some()).then_some(source);
+    }
     Ok(LogoutOutcome {
         host: host.clone(),
         removed_from: edited.changed.then_some(storage),
-        remaining: remaining(host, parts),
+        remaining,
     })
 }
 
