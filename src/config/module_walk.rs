@@ -52,10 +52,6 @@ pub const MAX_DEPTH: usize = 64;
 /// The maximum number of modules in a tree.
 pub const MAX_MODULES: usize = 20_000;
 
-/// The maximum size of the configuration in a tree, including the values that modules pass to each
-/// other.
-const MAX_BYTES: usize = 256 << 20;
-
 /// The number of modules that are read before the limits are checked again.
 const AT_ONCE: usize = 32;
 
@@ -108,8 +104,6 @@ pub struct ModuleWalk {
     places: BTreeMap<String, CallKey>,
     /// The number of calls in the modules read so far.
     calls: usize,
-    /// The approximate size of the values that modules pass to the modules they call.
-    bytes: usize,
     /// The modules read so far.
     pub modules: BTreeMap<CallKey, TreeModule>,
     /// The calls that could not be followed.
@@ -150,9 +144,10 @@ impl ModuleWalk {
             ignores_case: disk::ignores_case(&root.dir),
             ..Self::of_calls(root.tool)
         };
-        let within = walk.own_boundary(".");
-        let parsed = ParsedModule::read(&root.dir, within.as_ref(), root.tool, ModuleKind::Root)?;
-        let scan = parsed.scan(inputs)?;
+        let (within, bytes) = (walk.own_boundary("."), &walk.reader.bytes);
+        let parsed =
+            ParsedModule::read(&root.dir, within.as_ref(), root.tool, ModuleKind::Root, bytes)?;
+        let scan = parsed.scan(inputs, bytes)?;
         walk.calls = parsed.call_count();
         let is_own = root.is_own;
         let package = within.filter(|_| !is_own);
@@ -175,7 +170,6 @@ impl ModuleWalk {
             ignores_case: false,
             places: BTreeMap::new(),
             calls: 0,
-            bytes: 0,
             modules: BTreeMap::new(),
             failures: Vec::new(),
         }
@@ -313,7 +307,8 @@ impl ModuleWalk {
                 Err(problem) => self.fail(&ready.key, &ready.place, problem),
             }
         }
-        let scans = in_parallel(&admitted, |(module, inputs, ..)| module.scan(inputs));
+        let bytes = &self.reader.bytes;
+        let scans = in_parallel(&admitted, |(module, inputs, ..)| module.scan(inputs, bytes));
         for ((_, _, ready, above), scan) in admitted.into_iter().zip(scans) {
             match scan {
                 Ok(scan) => self.enter(ready, &above, scan),
@@ -328,9 +323,7 @@ impl ModuleWalk {
         if self.calls > MAX_MODULES {
             return Err(ModuleProblem::TooMany(MAX_MODULES));
         }
-        if self.bytes.saturating_add(self.reader.bytes()) > MAX_BYTES {
-            return Err(ModuleProblem::TooLarge(MAX_BYTES >> 20));
-        }
+        self.reader.check_size()?;
         Ok(module)
     }
 
@@ -372,7 +365,6 @@ impl ModuleWalk {
     }
 
     fn enter(&mut self, ready: Ready, above: &Arc<Ancestor>, mut scan: ModuleScan) {
-        self.bytes = self.bytes.saturating_add(scan.value_bytes);
         self.follow_calls(&ready.key, &scan, above);
         for call in &mut scan.module_calls {
             // They have been passed on already.

@@ -8,7 +8,7 @@ use std::thread::{self, ScopedJoinHandle};
 
 use crate::address::{CallKey, Tool};
 use crate::config::module_problem::ModuleProblem;
-use crate::config::scan::{ModuleKind, ParsedModule};
+use crate::config::scan::{ModuleKind, ParsedModule, ScannedBytes};
 use crate::disk::Boundary;
 use crate::document::spawn_deep;
 
@@ -28,13 +28,20 @@ type Place = (PathBuf, Option<Boundary>);
 #[derive(Debug, Default)]
 pub(super) struct ModuleReader {
     modules: BTreeMap<Place, Result<Arc<ParsedModule>, CallKey>>,
-    bytes: usize,
+    pub(super) bytes: ScannedBytes,
 }
 
+/// The maximum size of the configuration in a tree, including the values that modules pass to each
+/// other.
+pub(super) const MAX_BYTES: usize = 256 << 20;
+
 impl ModuleReader {
-    /// The size of all files read.
-    pub(super) fn bytes(&self) -> usize {
-        self.bytes
+    /// Fails once the tree is too large.
+    pub(super) fn check_size(&self) -> Result<(), ModuleProblem> {
+        if self.bytes.get() > MAX_BYTES {
+            return Err(ModuleProblem::TooLarge(MAX_BYTES >> 20));
+        }
+        Ok(())
     }
 
     /// Returns the modules in the order of their calls.
@@ -50,19 +57,19 @@ impl ModuleReader {
         new.sort();
         new.dedup();
         let parse = |(dir, within): &&Place| {
-            ParsedModule::read(dir, within.as_ref(), tool, ModuleKind::Called)
+            self.check_size()?;
+            let read =
+                ParsedModule::read(dir, within.as_ref(), tool, ModuleKind::Called, &self.bytes);
+            read.map_err(ModuleProblem::from)
         };
         let parsed = in_parallel(&new, parse);
         let mut parsed: BTreeMap<&Place, _> = new.into_iter().zip(parsed).collect();
         let modules = wanted.iter().map(|(wanted, place)| {
             let module = match parsed.remove(place) {
-                Some(Ok(module)) => {
-                    self.bytes = self.bytes.saturating_add(module.bytes());
-                    Ok(Arc::new(module))
-                }
+                Some(Ok(module)) => Ok(Arc::new(module)),
                 Some(Err(error)) => {
                     self.modules.insert(place.clone(), Err(wanted.key.clone()));
-                    return Err(error.into());
+                    return Err(error);
                 }
                 None => Err(wanted.key.clone()),
             };

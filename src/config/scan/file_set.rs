@@ -109,7 +109,7 @@ fn regular_files(directory: &Path) -> io::Result<Vec<Named>> {
             names.push((name, path));
         }
     }
-    names.sort();
+    names.sort_by(|(_, a), (_, b)| a.as_os_str().cmp(b.as_os_str()));
     Ok(names)
 }
 
@@ -153,10 +153,14 @@ fn without_shadowed(names: Vec<Named>) -> Vec<FileName> {
         (".tftest.hcl", ".tofutest.hcl"),
         (".tftest.json", ".tofutest.json"),
     ];
-    let present: BTreeSet<String> = names.iter().map(|(name, _)| name.clone()).collect();
-    let is_shadowed = |(name, _): &Named| {
+    // Names with invalid Unicode differ only in their bytes.
+    let bytes = |(_, path): &Named| path.as_os_str().as_encoded_bytes().to_owned();
+    let present: BTreeSet<Vec<u8>> = names.iter().map(bytes).collect();
+    let is_shadowed = |file: &Named| {
         PAIRS.iter().any(|(shared, own)| {
-            name.strip_suffix(shared).is_some_and(|base| present.contains(&format!("{base}{own}")))
+            let name = bytes(file);
+            let base = name.strip_suffix(shared.as_bytes());
+            base.is_some_and(|base| present.contains(&[base, own.as_bytes()].concat()))
         })
     };
     names
@@ -189,6 +193,21 @@ mod tests {
             std::fs::write(path, "").unwrap();
         }
         directory
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn names_are_compared_by_their_bytes() {
+        use std::ffi::OsStr;
+        use std::os::unix::ffi::OsStrExt as _;
+
+        let directory = tempfile::tempdir().unwrap();
+        let sorted = ["\u{10000}.tf".as_bytes(), b"\xfe.tofu", b"\xff.tf"].map(OsStr::from_bytes);
+        for name in sorted {
+            std::fs::write(directory.path().join(name), "").unwrap();
+        }
+        let files = FileSet::list(directory.path(), Tool::Tofu, ModuleKind::Called).unwrap();
+        assert!(files.primary.iter().map(|file| file.path.as_os_str()).eq(sorted));
     }
 
     #[test]

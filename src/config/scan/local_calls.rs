@@ -7,7 +7,7 @@ use std::path::Path;
 use super::file_set::{FileName, FileSet};
 use super::module_call::is_local;
 use super::problem::ScanError;
-use super::scanner::{ModuleKind, ParsedModule};
+use super::scanner::{ModuleKind, ParsedModule, ScannedBytes};
 use super::source_file::SourceFile;
 use crate::address::Tool;
 
@@ -36,7 +36,8 @@ impl LocalCalls {
     /// In invalid configuration, calls are searched for in the text, including comments. That is
     /// enough to see which directories may be called, but is never used to install anything.
     pub fn of(directory: &Path, tool: Tool) -> Result<Option<Self>, ScanError> {
-        match ParsedModule::read(directory, None, tool, ModuleKind::Root) {
+        match ParsedModule::read(directory, None, tool, ModuleKind::Root, &ScannedBytes::default())
+        {
             Ok(module) => {
                 let has_backend = module.has_backend();
                 let calls = || Self { has_backend, ..Self::of_sources(module.written_sources()) };
@@ -57,7 +58,7 @@ impl LocalCalls {
             } else {
                 (&mut all.configuration, &mut all.elsewhere.in_configuration)
             };
-            match source.filter(|source| is_local(source)) {
+            match source.filter(|source| is_local(source) && is_its_own_path(source)) {
                 Some(source) => {
                     sources.insert(source);
                 }
@@ -86,6 +87,11 @@ impl LocalCalls {
     }
 }
 
+/// Whether the tools take a source for the path that it spells. They replace backslashes and normalise it.
+fn is_its_own_path(source: &str) -> bool {
+    !source.contains('\\') && unicode_normalization::is_nfc(source)
+}
+
 /// Everything in `text` that looks like `source = "./net"` or `"source": "../net"`.
 fn local_sources(text: &str) -> Vec<String> {
     let after_each = text.split("source").skip(1);
@@ -94,7 +100,7 @@ fn local_sources(text: &str) -> Vec<String> {
         let value = rest.strip_prefix(['=', ':'])?.trim_start();
         let (source, _) = value.strip_prefix('"')?.split_once('"')?;
         let is_local = source.starts_with("./") || source.starts_with("../");
-        is_local.then(|| source.to_owned())
+        (is_local && is_its_own_path(source)).then(|| source.to_owned())
     });
     sources.collect()
 }
@@ -113,6 +119,13 @@ mod tests {
     }
 
     const CALL: &str = "module \"m\" {\n  source = \"./m\"\n}\n";
+
+    #[test]
+    fn source_that_leads_to_another_name_makes_no_directory_a_called_one() {
+        for source in ["./a\\\\b", "./e\u{301}"] {
+            assert_eq!(calls(&[("a.tf", &CALL.replace("./m", source))]), Some(Vec::new()));
+        }
+    }
 
     #[test]
     fn calls_of_configuration_and_tests_are_found() {

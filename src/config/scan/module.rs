@@ -78,8 +78,13 @@ impl Module {
     /// ones.
     fn add_names(&mut self, content: &Content) {
         for block in content.blocks("variable") {
+            let earlier_type = self.variables.get(&block.labels[0]).map(|it| it.ty.clone());
             let variable = self.variables.entry(block.labels[0].clone()).or_default();
             declare(variable, &block.content);
+            if earlier_type.is_some_and(|ty| ty != variable.ty) {
+                // The tools use parts of both types.
+                variable.doubt = Some("a variable whose type is overridden");
+            }
         }
         for local in content.blocks("locals").flat_map(|it| &it.content.attributes) {
             self.locals.insert(local.name.clone(), local.text.clone());
@@ -179,6 +184,9 @@ fn declare(variable: &mut Variable, block: &Content) {
     variable.default = text("default").or(variable.default.take());
     variable.is_const = is_true("const").or(variable.is_const);
     variable.refuses_null = is_true("nullable").map_or(variable.refuses_null, |it| !it);
+    if block.attribute("nullable").is_some_and(|it| it.value.as_bool().is_none()) {
+        variable.doubt = Some("a variable whose `nullable` is neither `true` nor `false`");
+    }
     let is_guarded = is_true("sensitive") == Some(true) || is_true("ephemeral") == Some(true);
     variable.is_guarded |= is_guarded;
 }

@@ -156,7 +156,7 @@ impl Call {
             return Err(problem(&self.at, format!("the module call `{name}` has no `source`")));
         };
         let version = self.version.as_ref();
-        let values = scope.evaluate(&source.text).and_then(|address| {
+        let values = scope.evaluate_source(&source.text).and_then(|address| {
             let version = version.map(|it| scope.evaluate(&it.text)).transpose()?;
             // The call keeps a copy of both.
             let sizes = [&address].into_iter().chain(&version).map(|it| it.size().bytes);

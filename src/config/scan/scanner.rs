@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::declaration::Declarer;
 use super::file_set::{FileName, FileSet, Syntax};
@@ -45,8 +46,20 @@ pub struct ModuleScan {
     pub declared: Arc<Declarations>,
     /// The module calls in name order, followed by those in test files.
     pub module_calls: Vec<ModuleCall>,
-    /// The approximate size of the values that were computed for the calls.
-    pub(in crate::config) value_bytes: usize,
+}
+
+/// The size of all files that were read and all values that were computed, even for modules with problems.
+#[derive(Debug, Default)]
+pub struct ScannedBytes(AtomicUsize);
+
+impl ScannedBytes {
+    pub fn get(&self) -> usize {
+        self.0.load(Ordering::Relaxed)
+    }
+
+    pub(in crate::config) fn add(&self, bytes: usize) {
+        self.0.fetch_add(bytes, Ordering::Relaxed);
+    }
 }
 
 /// The declarations in the files of a module.
@@ -74,7 +87,8 @@ pub fn scan_module(
     tool: Tool,
     kind: ModuleKind,
 ) -> Result<ModuleScan, ScanError> {
-    ParsedModule::read(directory, None, tool, kind)?.scan(&Inputs::of_root())
+    let total = ScannedBytes::default();
+    ParsedModule::read(directory, None, tool, kind, &total)?.scan(&Inputs::of_root(), &total)
 }
 
 /// The files of a module, parsed and checked.
@@ -86,17 +100,11 @@ pub struct ParsedModule {
     variables: BTreeMap<String, Variable>,
     locals: BTreeMap<String, ExpressionText>,
     calls: Vec<Call>,
-    bytes: usize,
 }
 
 impl ParsedModule {
     pub fn call_count(&self) -> usize {
         self.calls.len()
-    }
-
-    /// The total size of its files.
-    pub fn bytes(&self) -> usize {
-        self.bytes
     }
 
     /// The sources of its calls as written, and whether a test has the call. `None` for a source that
@@ -125,30 +133,37 @@ impl ParsedModule {
         within: Option<&Boundary>,
         tool: Tool,
         kind: ModuleKind,
+        total: &ScannedBytes,
     ) -> Result<Self, ScanError> {
         let unreadable = |source| ScanError::Directory { directory: directory.to_owned(), source };
         let files = FileSet::list(directory, tool, kind).map_err(unreadable)?;
-        let scanner =
-            Scanner { directory, within, tool, bytes: 0, problems: FoundProblems::default() };
+        let scanner = Scanner {
+            directory,
+            within,
+            tool,
+            bytes: 0,
+            total,
+            problems: FoundProblems::default(),
+        };
         on_deep_stack(|| scanner.parse(&files)).map_err(unreadable)?
     }
 
     /// Evaluates the module with these inputs.
-    pub fn scan(&self, inputs: &Inputs) -> Result<ModuleScan, ScanError> {
+    pub fn scan(&self, inputs: &Inputs, total: &ScannedBytes) -> Result<ModuleScan, ScanError> {
         let mut problems = FoundProblems::default();
-        let scan = on_deep_stack(|| self.calls_with(inputs, &mut problems));
-        let (module_calls, value_bytes) = scan
+        let scan = on_deep_stack(|| self.calls_with(inputs, total, &mut problems));
+        let module_calls = scan
             .map_err(|source| ScanError::Directory { directory: self.directory.clone(), source })?;
         problems.refuse(&self.directory)?;
-        Ok(ModuleScan { declared: Arc::clone(&self.declared), module_calls, value_bytes })
+        Ok(ModuleScan { declared: Arc::clone(&self.declared), module_calls })
     }
 
-    /// The calls, and the size of the values that were computed for them.
     fn calls_with(
         &self,
         inputs: &Inputs,
+        total: &ScannedBytes,
         problems: &mut FoundProblems,
-    ) -> (Vec<ModuleCall>, usize) {
+    ) -> Vec<ModuleCall> {
         let scope = Scope::new(self.tool, inputs, &self.variables, &self.locals);
         let calls = self.calls.iter();
         let checked: Vec<_> =
@@ -159,7 +174,8 @@ impl ParsedModule {
             ..finished
         };
         let calls = checked.into_iter().map(with_arguments).collect();
-        (calls, scope.bytes())
+        total.add(scope.bytes());
+        calls
     }
 }
 
@@ -168,6 +184,7 @@ struct Scanner<'d> {
     within: Option<&'d Boundary>,
     tool: Tool,
     bytes: usize,
+    total: &'d ScannedBytes,
     problems: FoundProblems,
 }
 
@@ -204,12 +221,11 @@ impl Scanner<'_> {
             }),
             variables: module.variables,
             locals: module.locals,
-            bytes: self.bytes,
             calls: module.calls.into_values().chain(in_tests).collect(),
         };
         if !self.problems.is_empty() {
             // All problems are reported at once.
-            parsed.calls_with(&Inputs::of_root(), &mut self.problems);
+            parsed.calls_with(&Inputs::of_root(), self.total, &mut self.problems);
         }
         self.problems.refuse(self.directory)?;
         Ok(parsed)
@@ -238,6 +254,10 @@ impl Scanner<'_> {
     }
 
     fn read(&mut self, file: &FileName, schema: &'static BodySchema) -> Content {
+        // One problem is enough for all further files.
+        if self.bytes > MOST_BYTES {
+            return Content::default();
+        }
         let source = match SourceFile::read(self.directory, file, self.within) {
             Ok(source) => source,
             Err(problem) => {
@@ -245,15 +265,11 @@ impl Scanner<'_> {
                 return Content::default();
             }
         };
-        let read = self.bytes;
         self.bytes += source.text().len();
+        self.total.add(source.text().len());
         if self.bytes > MOST_BYTES {
-            // One problem is enough for all further files.
-            if read <= MOST_BYTES {
-                let text =
-                    format!("the files of the module have more than {} MiB", MOST_BYTES >> 20);
-                self.problems.push(Problem::new(&source.location(0), text));
-            }
+            let text = format!("the files of the module have more than {} MiB", MOST_BYTES >> 20);
+            self.problems.push(Problem::new(&source.location(0), text));
             return Content::default();
         }
         let mut content = match file.syntax {
@@ -402,6 +418,28 @@ mod tests {
             let scan = scan(&[("a.tf", &text)], Tool::Tofu).unwrap();
             let source = format!("{:?}", scan.module_calls[0].source);
             assert!(source.contains("./near"), "{list}: {source}");
+        }
+    }
+
+    #[test]
+    fn what_the_tools_may_read_in_another_way_is_no_source() {
+        let call = "module \"m\" {\n  source = \"./${var.v}\"\n}\n";
+        let variable = |more: &str| format!("variable \"v\" {{\n  default = 1\n  {more}\n}}\n");
+        let json = r#"{"module": {"m": {"source": "./${1}"}}}"#.to_owned();
+        let (typed, constant) = (variable("type = string"), variable("const = true"));
+        for (tool, first, name, second, is_known) in [
+            (Tool::Tofu, variable("nullable = false"), "b.tf", call.to_owned(), true),
+            (Tool::Tofu, variable("nullable = !true"), "b.tf", call.to_owned(), false),
+            (Tool::Tofu, typed.clone() + call, "override.tf", typed.clone(), true),
+            (Tool::Tofu, typed.clone() + call, "override.tf", variable("type = any"), false),
+            (Tool::Tofu, variable("") + call, "override.tf", typed, false),
+            (Tool::Tofu, String::new(), "b.tf.json", json.clone(), true),
+            (Tool::Terraform, constant, "b.tf.json", json.clone(), true),
+            (Tool::Terraform, String::new(), "b.tf.json", json, false),
+        ] {
+            let scan = scan(&[("a.tf", &first), (name, &second)], tool).unwrap();
+            let is_computed = scan.module_calls[0].local_path() == Some("./1");
+            assert_eq!(is_computed, is_known, "{first}{second}");
         }
     }
 

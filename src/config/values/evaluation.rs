@@ -180,7 +180,7 @@ impl Evaluation<'_> {
         if size.bytes > LARGEST_VALUE || size.depth > DEEPEST_VALUE {
             return Err(ValueProblem::TooLarge);
         }
-        Ok(value)
+        value.certain()
     }
 
     /// A template. If it consists of a single interpolation, the result has the type of its value.
@@ -190,7 +190,7 @@ impl Evaluation<'_> {
         }
         let mut text = String::new();
         self.write(parts, names, depth, &mut text)?;
-        Ok(text.into())
+        Value::from(text).certain()
     }
 
     fn write(
@@ -387,23 +387,21 @@ impl Evaluation<'_> {
             self.budget.charge(last.len() * size_of::<Value>())?;
             arguments.extend_from_slice(&last);
         }
+        if let ("templatefile", [path, variables]) = (name, &arguments[..]) {
+            let path = text(path)?;
+            self.budget.charge_path(&path)?;
+            let content = String::from_utf8(self.files.read(&path)?);
+            let content =
+                content.map_err(|_| ValueProblem::invalid("the template is not UTF-8 text"))?;
+            return self.rendered(&content, variables, depth);
+        }
+        let value = functions::call(name, &arguments, self.budget, self.files)?;
         if self.catches_errors && name != "length" && arguments.iter().any(is_empty_and_typed) {
-            // The tools check the type of its elements, which is not known here.
-            return Err(ValueProblem::ToolOnly(
-                "a function of an empty list inside `try` or `can`",
-            ));
+            // The tools may refuse the type of its elements, which is not known here.
+            let what = "a function of an empty list inside `try` or `can`";
+            return Err(ValueProblem::ToolOnly(what));
         }
-        match (name, &arguments[..]) {
-            ("templatefile", [path, variables]) => {
-                let path = text(path)?;
-                self.budget.charge_path(&path)?;
-                let content = String::from_utf8(self.files.read(&path)?);
-                let content =
-                    content.map_err(|_| ValueProblem::invalid("the template is not UTF-8 text"))?;
-                self.rendered(&content, variables, depth)
-            }
-            _ => functions::call(name, &arguments, self.budget, self.files),
-        }
+        Ok(value)
     }
 
     /// The first argument that the tool does not refuse.

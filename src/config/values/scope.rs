@@ -53,6 +53,16 @@ impl<'s> Scope<'s> {
         self.evaluate_at(text, 0)
     }
 
+    /// Evaluates the source of a call. Terraform before 1.15 takes one in a JSON file as it is written. These
+    /// versions refuse a module in which a variable has `const`.
+    pub(in crate::config) fn evaluate_source(&self, text: &ExpressionText) -> Outcome {
+        let is_for_new_versions = || self.variables.values().any(|it| it.is_const.is_some());
+        if self.tool == Tool::Terraform && text.is_json_template() && !is_for_new_versions() {
+            return Err(ValueProblem::ToolOnly("a template in a JSON file"));
+        }
+        self.evaluate(text)?.certain()
+    }
+
     fn evaluate_at(&self, text: &ExpressionText, depth: usize) -> Outcome {
         let expression = text.parse(&self.budget)?;
         let evaluation = Evaluation {

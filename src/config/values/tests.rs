@@ -62,6 +62,8 @@ fn errors_that_the_tools_may_not_have_select_nothing() {
         r#"can(yamldecode("a"))"#,
         r#"try(length({upper("a") = 1}), 2)"#,
         r#"try(["a"]...)"#,
+        r#""\U000105d2\u0307" == "\U000105c9""#,
+        r#"jsondecode("[\"x\\u0301\"]")"#,
         r#"can(join("", chunklist([], 3)))"#,
         r#"can(jsondecode("{\"a\": 1, \"a\": \"1\"}"))"#,
         r#"can(jsondecode("{\"é\": 1, \"e\\u0301\": 2}"))"#,

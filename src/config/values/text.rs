@@ -12,7 +12,7 @@ use crate::document::hcl::{Expression, TemplatePart, parse_expression, parse_tem
 const COST: usize = 4;
 
 /// An expression that has not been parsed yet.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::config) enum ExpressionText {
     Native(Arc<str>),
     Json(Arc<str>, JsonStrings),
@@ -33,6 +33,14 @@ impl ExpressionText {
             Self::Json(text, _) => serde_json::from_str::<String>(text).ok(),
         };
         code.map_or(self, |code| Self::Native(code.into()))
+    }
+
+    /// Whether it is a string in the JSON syntax that has another value as a template than as it is written.
+    pub(super) fn is_json_template(&self) -> bool {
+        let Self::Json(text, JsonStrings::Templates) = self else {
+            return false;
+        };
+        serde_json::from_str::<String>(text).is_ok_and(|it| it.contains("${") || it.contains("%{"))
     }
 
     pub(super) fn parse(&self, budget: &Budget) -> Result<Expression, ValueProblem> {

@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 use std::sync::Arc;
 
-use unicode_normalization::UnicodeNormalization as _;
+use unicode_normalization::char::canonical_combining_class;
+use unicode_normalization::{IsNormalized, UnicodeNormalization as _, is_nfc_quick};
 
 use super::number::Number;
 use super::problem::ValueProblem;
@@ -128,6 +129,25 @@ impl Value {
         Self::Text(normal(text.into()))
     }
 
+    /// The value, unless the tools may normalise one of its texts in another way. Reads all of it.
+    pub(crate) fn certain(self) -> Result<Self, ValueProblem> {
+        if self.has_odd_text() {
+            return Err(ValueProblem::ToolOnly("text with combining characters"));
+        }
+        Ok(self)
+    }
+
+    fn has_odd_text(&self) -> bool {
+        match self {
+            Self::Null | Self::NullOf(_) | Self::Bool(_) | Self::Number(_) => false,
+            Self::Text(text) => is_odd(text),
+            Self::Items(_, items) => items.iter().any(Self::has_odd_text),
+            Self::Members(_, members) => {
+                members.iter().any(|(key, value)| is_odd(key) || value.has_odd_text())
+            }
+        }
+    }
+
     pub(crate) fn number(number: impl Into<Number>) -> Self {
         Self::Number(number.into())
     }
@@ -228,6 +248,17 @@ impl Value {
             Self::Members(Mapping::Object, _) => "an object",
         }
     }
+}
+
+/// Whether a normalised text has characters that combine with others, or that newer versions of Unicode compose.
+/// Go treats long runs of these in its own way, and each tool knows another version of Unicode.
+fn is_odd(text: &str) -> bool {
+    text.chars().filter(|c| !c.is_ascii()).any(|c| {
+        let first = c.nfkd().next().unwrap_or(c);
+        let combines = canonical_combining_class(first) != 0
+            || is_nfc_quick([first].into_iter()) != IsNormalized::Yes;
+        combines || (c > '\u{ffff}' && first != c)
+    })
 }
 
 /// The tools convert all strings to Unicode normalisation form C.

@@ -21,6 +21,8 @@ pub(in crate::config) struct Variable {
     pub(in crate::config) is_guarded: bool,
     /// Whether null is replaced with the default: `nullable = false`.
     pub(in crate::config) refuses_null: bool,
+    /// What keeps its value from being computed as in the tools.
+    pub(in crate::config) doubt: Option<&'static str>,
 }
 
 impl Variable {
@@ -49,6 +51,9 @@ impl Variable {
 
     /// The value that expressions see: converted to the variable's type, with defaults filled in.
     pub(super) fn admit(&self, value: &Value, budget: &Budget) -> Outcome {
+        if let Some(doubt) = self.doubt {
+            return Err(ValueProblem::ToolOnly(doubt));
+        }
         let ty = self.ty(budget)?;
         budget.charge(value.size().bytes)?;
         // The tools check the type of the default even if there is another value.
@@ -57,7 +62,7 @@ impl Variable {
         if self.refuses_null && default.as_ref().is_some_and(Value::is_null) {
             return Err(ValueProblem::invalid("the default cannot be null"));
         }
-        let value = value.convert_within(&ty, budget)?;
+        let value = value.convert_within(&ty, budget)?.certain()?;
         if !value.is_null() || !self.refuses_null {
             return Ok(value);
         }

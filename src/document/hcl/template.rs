@@ -32,6 +32,13 @@ impl<'t> Parser<'t> {
         let form = if opening.kind == TokenKind::Quote { Form::Quoted } else { Form::Plain };
         let mut pieces = self.pieces(form)?;
         if opening.text.starts_with("<<-") {
+            if pieces
+                .iter()
+                .any(|it| matches!(it, Piece::Literal(text) if has_odd_indentation(text)))
+            {
+                return self
+                    .refuse("after `<<-`, an indented line must begin with an ASCII character");
+            }
             remove_indentation(&mut pieces);
         }
         self.matched(pieces)
@@ -61,6 +68,10 @@ impl<'t> Parser<'t> {
             let token = self.peek();
             if token.kind == TokenKind::Literal {
                 let text = unescaped(token, form)?;
+                if token.text.trim_end_matches("\r\n").contains('\r') {
+                    // The tools take the rest of the template as it is written.
+                    return self.refuse("a carriage return must be followed by a line feed");
+                }
                 let text = if strips { text.trim_start() } else { &text };
                 pieces.push(Piece::Literal(text.to_owned()));
                 self.advance();
@@ -179,6 +190,13 @@ fn joined(pieces: Vec<Piece>) -> Vec<Piece> {
     joined
 }
 
+/// Whether the tools may take the character after the indentation of a line for a part of it, as they do with
+/// accents.
+fn has_odd_indentation(line: &str) -> bool {
+    let rest = line.trim_start();
+    rest.len() < line.len() && rest.starts_with(|c: char| !c.is_ascii())
+}
+
 /// Removes the indentation that all lines have in common. Blank lines are ignored.
 fn remove_indentation(pieces: &mut [Piece]) {
     let mut lines: Vec<&mut String> = Vec::new();
@@ -281,7 +299,9 @@ mod tests {
         for wrong in [r#""\q""#, r#""\u12""#, r#""\ud800""#, r#""\u+123""#, "\"a\nb\""] {
             assert!(parse_expression(wrong).is_err(), "{wrong}");
         }
-        assert_eq!(text(&parse_template("\u{feff}a").unwrap()), "a");
+        assert_eq!(text(&parse_template("\u{feff}a\r\n").unwrap()), "a\r\n");
+        assert!(parse_template("\r${a}").is_err());
+        assert!(parse_expression("<<-E\n \u{200d}a\n b\nE\n").is_err());
         assert_eq!(text(&parse_template("\\n \"${a}\" $${b}").unwrap()), "\\n \"•\" ${b}");
     }
 

@@ -206,13 +206,12 @@ fn tag_name<'t>(tag: Option<&'t Tag>, known: &[&str]) -> Result<&'t str, ValuePr
 fn scalar(text: &str, style: ScalarStyle, tag: Option<&Tag>) -> Outcome {
     const TAGS: &[&str] = &["binary", "bool", "float", "int", "null", "str", "timestamp"];
     match tag_name(tag, TAGS)? {
-        "str" => Ok(text.into()),
         // The tools take an empty block for null.
         "" if text.is_empty() && matches!(style, ScalarStyle::Literal | ScalarStyle::Folded) => {
             Ok(Value::Null)
         }
         "" if style == ScalarStyle::Plain => plain(text),
-        "" => Ok(text.into()),
+        "" | "str" => Ok(text.into()),
         _ => Err(ValueProblem::ToolOnly("a YAML value with a tag")),
     }
 }
