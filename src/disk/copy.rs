@@ -1,13 +1,13 @@
 //! Copying the bytes of a file, and all files in a directory.
 
-use std::fs::{self, File};
+use std::fs::{self, File, Metadata};
 use std::io::{self, Read, Write};
 use std::path::Path;
 
 use sha2::{Digest, Sha256};
 
 use crate::disk::digest::open_package;
-use crate::disk::{DiskError, ReadBuffer};
+use crate::disk::{DiskError, ReadBuffer, system};
 use crate::hash::Sha256Digest;
 
 /// Copies the file `from` to the open file `to`. Returns the digest and the size.
@@ -30,6 +30,23 @@ pub fn copy_hashed(from: &Path, mut to: &File) -> Result<(Sha256Digest, u64), Di
     copy().map_err(DiskError::on("copy", from))
 }
 
+/// Creates the file `to` with the content and mode of `from`.
+pub(super) fn copy_file(from: &Path, to: &Path) -> Result<(), DiskError> {
+    let copy = || {
+        let (mut source, mut target) = (File::open(from)?, File::create_new(to)?);
+        target.set_permissions(system::mode_of_copy(&source.metadata()?, &target.metadata()?))?;
+        io::copy(&mut source, &mut target).map(drop)
+    };
+    copy().map_err(DiskError::on("copy to", to))
+}
+
+/// Gives the new file or directory `to` the mode of `original`, as far as the umask allows.
+pub(super) fn copy_mode(original: &Metadata, to: &Path) -> Result<(), DiskError> {
+    let set =
+        to.metadata().and_then(|it| fs::set_permissions(to, system::mode_of_copy(original, &it)));
+    set.map_err(DiskError::on("set the mode of", to))
+}
+
 /// Copies all files below `from` to the empty directory `to`. A link to a file becomes a file with
 /// the same content.
 pub fn copy_tree(from: &Path, to: &Path) -> Result<(), DiskError> {
@@ -47,7 +64,7 @@ pub fn copy_tree(from: &Path, to: &Path) -> Result<(), DiskError> {
                 let error = io::Error::new(io::ErrorKind::InvalidData, "it is not a regular file");
                 return Err(DiskError::on("copy", &source)(error));
             }
-            fs::copy(&source, &target).map_err(DiskError::on("copy to", &target))?;
+            copy_file(&source, &target)?;
         }
     }
     Ok(())

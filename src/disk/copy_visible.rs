@@ -4,6 +4,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use crate::disk::copy::copy_mode;
 use crate::disk::place::place_file;
 use crate::disk::system::DirPair;
 use crate::disk::{DiskError, Placement, system};
@@ -51,7 +52,7 @@ fn visit(
         } else if kind.is_dir() {
             fs::create_dir(&target).map_err(DiskError::on("create the directory", &target))?;
             visit(&source, &target, file)?;
-            copy_mode(&source, &target)?;
+            copy_mode(&entry.metadata().map_err(unreadable())?, &target)?;
         } else if kind.is_file() {
             file(&source, &target)?;
         } else {
@@ -65,12 +66,6 @@ fn visit(
 fn copy_link(source: &Path, target: &Path) -> Result<(), DiskError> {
     let leads_to = fs::read_link(source).map_err(DiskError::on("read the link", source))?;
     system::link_to(&leads_to, source, target).map_err(DiskError::on("create a link at", target))
-}
-
-fn copy_mode(source: &Path, target: &Path) -> Result<(), DiskError> {
-    let metadata = source.metadata().map_err(DiskError::on("read", source))?;
-    let set = fs::set_permissions(target, metadata.permissions());
-    set.map_err(DiskError::on("set the mode of", target))
 }
 
 #[cfg(all(test, unix))]

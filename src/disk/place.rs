@@ -7,6 +7,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::Path;
 
+use crate::disk::copy::copy_file;
 use crate::disk::{DiskError, TempFile, system};
 
 /// How files were placed, from the cheapest and most independent method to the most expensive one.
@@ -40,7 +41,7 @@ pub fn place_tree(from: &Path, to: &Path) -> Result<Placement, DiskError> {
             return Ok(());
         }
         placement = Placement::Copy;
-        copy(from, to)
+        copy_file(from, to)
     })?;
     Ok(placement)
 }
@@ -54,11 +55,6 @@ pub fn link_tree(from: &Path, to: &Path) -> Result<(), DiskError> {
 
 fn is_reflinked(from: &Path, to: &Path) -> Result<bool, DiskError> {
     system::reflink(from, to).map_err(DiskError::on("copy to", to))
-}
-
-fn copy(from: &Path, to: &Path) -> Result<(), DiskError> {
-    fs::copy(from, to).map_err(DiskError::on("copy to", to))?;
-    Ok(())
 }
 
 /// Fills the new file `to` with the content of `from`. Shares blocks if the file system supports
@@ -114,7 +110,7 @@ pub(super) fn place_file(
         *placement = Placement::Copy;
     }
     if *placement == Placement::Copy {
-        copy(from, to)?;
+        copy_file(from, to)?;
     }
     Ok(())
 }

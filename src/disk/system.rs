@@ -453,7 +453,7 @@ pub(super) fn reflink(from: &Path, to: &Path) -> io::Result<bool> {
     let source = std::fs::File::open(from)?;
     let target = std::fs::File::create_new(to)?;
     if share_blocks(&source, &target) {
-        target.set_permissions(source.metadata()?.permissions())?;
+        target.set_permissions(mode_of_copy(&source.metadata()?, &target.metadata()?))?;
         return Ok(true);
     }
     drop(target);
@@ -523,6 +523,29 @@ pub(super) fn make_executable(path: &Path) -> io::Result<()> {
 #[cfg(not(unix))]
 pub(super) fn make_executable(path: &Path) -> io::Result<()> {
     path.metadata().map(|_| ())
+}
+
+/// The mode for a `copy` that was just created: that of the `original`, as far as the umask allows. The original
+/// may be from a run with another umask.
+#[cfg(unix)]
+pub(super) fn mode_of_copy(
+    original: &std::fs::Metadata,
+    copy: &std::fs::Metadata,
+) -> std::fs::Permissions {
+    use std::os::unix::fs::PermissionsExt;
+
+    let created = copy.permissions().mode();
+    let allowed = created | ((created & 0o444) >> 2);
+    std::fs::Permissions::from_mode(original.permissions().mode() & allowed & 0o7777)
+}
+
+/// This system has no umask.
+#[cfg(not(unix))]
+pub(super) fn mode_of_copy(
+    original: &std::fs::Metadata,
+    _: &std::fs::Metadata,
+) -> std::fs::Permissions {
+    original.permissions()
 }
 
 /// Tries to lock a whole file for this process, with the `fcntl` locks that other programs use.

@@ -10,6 +10,7 @@ use std::path::Path;
 
 use sha2::{Digest, Sha256};
 
+use crate::disk::copy::copy_mode;
 use crate::disk::digest::LARGEST;
 use crate::disk::{DiskError, system};
 use crate::hash::Sha256Digest;
@@ -31,7 +32,7 @@ pub fn tree_content(dir: &Path) -> Result<TreeContent, DiskError> {
 }
 
 /// Copies everything below `from` to the empty directory `to`, and returns the digest and size of
-/// what was read. Preserves links and modes.
+/// what was read. Preserves links, and modes as far as the umask allows.
 pub fn copy_whole_tree(from: &Path, to: &Path) -> Result<TreeContent, DiskError> {
     Walk::new().finish(from, Some(to))
 }
@@ -94,9 +95,7 @@ impl Walk {
                 fs::create_dir(to).map_err(DiskError::on("create the directory", to))?;
             }
             self.directory(&from, to)?;
-            let Some(to) = to else { return Ok(()) };
-            let set = fs::set_permissions(to, metadata.permissions());
-            set.map_err(DiskError::on("set the mode of", to))
+            to.map_or(Ok(()), |to| copy_mode(&metadata, to))
         } else if metadata.is_file() {
             self.hasher.update(b"f");
             self.file(&from, &metadata, to)
@@ -148,9 +147,7 @@ impl Walk {
             }
         }
         self.hasher.update(hasher.finalize());
-        let Some(target) = target else { return Ok(()) };
-        let set = target.set_permissions(metadata.permissions());
-        set.map_err(DiskError::on("set the mode of the copy of", from))
+        to.map_or(Ok(()), |to| copy_mode(metadata, to))
     }
 }
 
