@@ -106,7 +106,7 @@ async fn dispatch(
 ) -> Result<Option<ExitCode>, CommandError> {
     match command {
         Command::Install(args) => args.run(context).await,
-        Command::Mirror(args) => args.run(context).await,
+        Command::Mirror(args) => Box::pin(args.run(context)).await,
         Command::Prune(args) => args.run(context).await,
         Command::Lock(args) => args.run(context).await,
         Command::Outdated(args) => args.run(context).await,

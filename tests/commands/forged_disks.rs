@@ -204,6 +204,21 @@ fn new_tag_does_not_take_the_place_of_a_short_commit_or_a_branch() {
 }
 
 #[test]
+fn check_fails_if_a_tag_differs_from_that_on_the_disk() {
+    let scene = mirror_modules::scene();
+    let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+    scene.cx.write("root/main.tf", call("vpc", &format!("{source}?ref=v1")));
+    scene.run(["mirror", "--to", "disk", "--root", "root"]).expect_code(0);
+    let dir = scene.cx.path("vpc");
+    fs::write(dir.join("main.tf"), "# evil\n").unwrap();
+    commit(&dir);
+    git(&dir, &["tag", "--force", "v1"]);
+    scene.run(["mirror", "--no-cache", "--to", "far", "--root", "root"]).expect_code(0);
+    let outcome = bring(&scene, &["--check"]).expect_code(10);
+    assert!(outcome.stderr.contains("the tag `v1` has moved"), "{outcome}");
+}
+
+#[test]
 fn repository_grows_after_a_branch_became_a_directory() {
     let scene = mirror_modules::scene();
     let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);

@@ -103,7 +103,7 @@ fn new_key_is_reported_once_it_is_listed() {
     let stranger = Signer::stranger();
     let key = json!({ "ascii_armor": stranger.armor() });
     scene.registry.publish(&listing("1.1.0", vec![key]));
-    let words = "the registry lists a new signing key";
+    let words = "lists a new signing key";
     let outcome = scene.mirror(["registry.example.test/acme/net"]).expect_code(0);
     assert!(outcome.stderr.contains(words), "{outcome}");
     assert!(outcome.stderr.contains("[STRANGER]"), "{outcome}");

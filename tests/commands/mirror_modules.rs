@@ -333,11 +333,14 @@ fn check_notices_another_spelling_of_the_version() {
         let scene = scene();
         let version = format!("{}@1.0.0", app());
         scene.mirror([&version]).expect_code(0);
+        super::forged_disks::copy(&mirror_dir(&scene), &scene.cx.work().join("disk"));
         let dir = mirror_dir(&scene).join(format!("modules/{HOST}/acme/app/any"));
         fs::create_dir(dir.join(twin)).unwrap();
         fs::write(dir.join(twin).join("module.zip"), zip(&[file("main.tf", "# evil")])).unwrap();
-        let outcome = scene.mirror([&version, "--check"]).expect_code(10);
-        assert!(outcome.stderr.contains(&format!("version {twin} in its place")), "{outcome}");
+        for source in [&version, "--from=disk"] {
+            let outcome = scene.mirror([source, "--check"]).expect_code(10);
+            assert!(outcome.stderr.contains(&format!("version {twin} in its place")), "{outcome}");
+        }
         fs::remove_dir_all(dir.join(twin)).unwrap();
         fs::remove_file(dir.join("versions")).unwrap();
         scene.mirror([&version, "--check"]).expect_code(0);

@@ -339,6 +339,8 @@ fn verify_sees_what_opentofu_sees() {
     sees("9.9.9");
     oci.push_other("m/provender", "client__tofu.rc");
     sees("client/tofu.rc");
+    oci.push_other("m/provender", "client__setup.sh");
+    sees("client/setup.sh");
 }
 
 /// A stranger's change of the manifest that a tag of a repository leads to.
@@ -518,4 +520,16 @@ fn verify_reports_a_package_that_only_opentofu_can_read() {
         mirror(&scene, &url, &[]).expect_code(0);
         scene.run(["verify", "--mirror", &url]).expect_code(0);
     }
+}
+
+#[test]
+fn verify_reports_a_provider_of_which_only_opentofu_can_read_anything() {
+    let (scene, oci) = scene(["1.0.0"]);
+    let url = oci.url("m");
+    mirror(&scene, &url, &[]).expect_code(0);
+    let others = oci.tags(&repository()).into_iter().filter(|tag| tag != "1.0.0");
+    others.for_each(|tag| oci.retag(&repository(), &tag, None));
+    oci.change(&repository(), "1.0.0", |it| it["Manifests"] = json!([]));
+    let found = scene.run(["verify", "--mirror", &url]);
+    assert!(found.code != 0 && found.stdout.contains("1.0.0"), "{found}");
 }

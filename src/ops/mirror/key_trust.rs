@@ -127,7 +127,7 @@ impl KeyTrust {
         let listed = fingerprints(&sums.signing_keys).into_iter();
         for key in listed.filter(|key| is_new(key) && Some(key) != signer_of(Some(sums))) {
             reporter.warning(&format!(
-                "the registry lists a new signing key for `{addr}`: `{key}`; packages that it signs need `--accept-new-keys`"
+                "the source of `{addr}` lists a new signing key, `{key}`; packages that it signs need `--accept-new-keys`"
             ));
         }
         Ok(())

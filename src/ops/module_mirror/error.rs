@@ -47,8 +47,8 @@ pub enum ModuleMirrorError {
     /// From a disk.
     #[error("for clients it is the same version as {known}, which this mirror has or denies")]
     SameVersion { known: String },
-    #[error("clients can get version {twin} in its place, which the registry does not confirm")]
-    Twin { twin: String, place: PathBuf, source: Box<Self> },
+    #[error("clients can get version {twin} in its place, which its source does not confirm")]
+    Twin { twin: String, place: PathBuf, source: Option<Box<Self>> },
     #[error(transparent)]
     Pack(#[from] ModulePackError),
     #[error(transparent)]

@@ -162,11 +162,14 @@ fn check_oci_files(store: &MirrorStore) -> Result<FarSideState, StoreError> {
         return Ok(FarSideState::default());
     };
     let mut changed = oci_files(store, &place)?;
+    let there = tree.entries(Path::new(CLIENT_DIR))?.into_iter().map(|entry| entry.path);
+    let stray = there.filter(|path| changed.iter().all(|(expected, _)| expected != path));
+    let stray = stray.map(|path| tree.place(&path)).collect();
     // Copies of single packages have none.
     let is_there = |path: &Path| matches!(tree.size(path), Ok(Some(_)));
     changed.retain(|(path, text)| is_there(path) && !tree.holds(path, text.as_bytes()));
     let changed = changed.iter().map(|(path, _)| tree.place(path)).collect();
-    Ok(FarSideState { notes, changed, ..FarSideState::default() })
+    Ok(FarSideState { notes, changed, stray, ..FarSideState::default() })
 }
 
 /// The files for clients of a mirror in an OCI registry, which has only one address.

@@ -41,7 +41,7 @@ use crate::source::{
     CheckoutPart, GitSource, ModuleFetchError, Publication, RepositoryChange, Requests,
     ServedRepository,
 };
-use crate::store::{MirrorStore, ModuleInventory, ModuleMirror, StoreError};
+use crate::store::{MirrorStore, ModuleInventory, ModuleMirror, PresentCheck, StoreError};
 use crate::version::ModuleVersion;
 
 /// The modules that a mirror already has, by address or place and version.
@@ -208,6 +208,14 @@ impl Import<'_> {
         };
         judged().await?;
         let (wanted, check) = ((addr.clone(), version.clone()), self.packages.present);
+        if check == PresentCheck::Bytes {
+            // Those on the disk are compared in their turn.
+            let is_on_disk = async |twin: &_| {
+                let evidence = self.evidence_in(&self.from.version_dir(addr, twin)).await?;
+                Ok(evidence.file.is_some())
+            };
+            self.packages.check_twins(addr, version, is_on_disk).await?;
+        }
         let is_there = move |store: &ModuleMirror| {
             let present = store.present_module(&wanted.0, &wanted.1, check)?;
             Ok::<_, StoreError>(present.is_some() && store.is_listed(&wanted.0, &wanted.1)?)
@@ -367,6 +375,11 @@ impl Import<'_> {
         let bare = self.packages.repository_at(place);
         let (update, refused) = loop {
             let mut update = git.update(&part, &bare, None, Requests::Always).await?;
+            if let (PresentCheck::Bytes, [tag, ..]) =
+                (self.packages.present, &update.moved_tags[..])
+            {
+                return Err(ModuleFetchError::MovedTag { tag: tag.clone() }.into());
+            }
             let refused = update.keep_known().await?;
             if self.packages.publish(&update, &bare).await? == Publication::Complete {
                 break (update, refused);

@@ -227,7 +227,10 @@ impl<'p> Packages<'p> {
     ) -> Result<Obtained, ModuleMirrorError> {
         self.check_denial(addr, version).await?;
         if self.asks_again() {
-            self.check_twins(addr, version).await?;
+            let anything = Expected::default();
+            let fetch =
+                async |twin: &_| self.fetch_module(addr, twin, &anything).await.map(|_| true);
+            self.check_twins(addr, version, fetch).await?;
         }
         let (wanted, check) = ((addr.clone(), version.clone()), self.present);
         let present = move |store: &ModuleMirror| {
@@ -259,17 +262,19 @@ impl<'p> Packages<'p> {
         }
     }
 
-    /// Compares the versions that clients can get in place of `version` with the registry.
-    async fn check_twins(
+    /// Fails unless their source confirms all versions that clients can get in place of `version`.
+    pub(super) async fn check_twins(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
+        is_confirmed: impl AsyncFn(&ModuleVersion) -> Result<bool, ModuleMirrorError>,
     ) -> Result<(), ModuleMirrorError> {
         let wanted = (addr.clone(), version.clone());
         for twin in self.in_store(move |store| store.twins(&wanted.0, &wanted.1)).await? {
-            if let Err(error) = self.fetch_module(addr, &twin, &Expected::default()).await {
+            let confirmed = is_confirmed(&twin).await;
+            if !matches!(confirmed, Ok(true)) {
                 let place = self.store.place(&self.store.version_dir(addr, &twin));
-                let (twin, source) = (twin.to_string(), Box::new(error));
+                let (twin, source) = (twin.to_string(), confirmed.err().map(Box::new));
                 return Err(ModuleMirrorError::Twin { twin, place, source });
             }
         }

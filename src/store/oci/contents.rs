@@ -161,10 +161,15 @@ impl Known {
         if !versions.versions.is_empty() {
             contents.insert(layout.index(addr).into(), text(versions.render()));
         }
-        // Otherwise it is a repository of others, such as one for container images.
-        if !contents.is_empty() {
+        if self.is_for_tools() {
             self.add_odd_versions(addr, contents);
         }
+    }
+
+    /// Whether OpenTofu may read anything here. Otherwise it is a repository of others, such as one for container
+    /// images.
+    fn is_for_tools(&self) -> bool {
+        self.tags.values().any(|it| it.manifest.is_some() || it.is_broken)
     }
 
     /// Adds what OpenTofu takes for a version but cannot use, as lists that no mirror writes.
@@ -199,7 +204,7 @@ impl Known {
             }
         }
         let odd = self.odd_versions::<ModuleVersion>(ArtifactType::Module);
-        for version in odd.filter(|_| !versions.is_empty()) {
+        for version in odd.filter(|_| self.is_for_tools()) {
             let archive = dir.join(version.to_string()).join(ARCHIVE_NAME);
             contents.insert(archive, text(String::new()));
         }
