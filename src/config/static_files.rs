@@ -17,7 +17,7 @@ use std::path::Path;
 use crate::address::clean_path;
 use crate::config::values::{Given, Inputs, Withheld, values_of_file};
 use crate::disk::{self, Boundary};
-use crate::document::MAX_HCL_BYTES;
+use crate::document::{MAX_HCL_BYTES, hcl};
 
 /// The maximum size of the values in all files.
 const MOST_BYTES: usize = 32 << 20;
@@ -99,10 +99,9 @@ fn found_in(file: &Path, repository: &Boundary) -> Result<Vec<u8>, String> {
 
 /// The values in a file, or the reason why it is invalid.
 fn values(file: &Path, bytes: Vec<u8>) -> Result<BTreeMap<String, Given>, String> {
-    let text = String::from_utf8(bytes).map_err(|_| "it is not UTF-8 text".to_owned())?;
-    let extension = file.extension();
-    let is_json = extension.is_some_and(|extension| extension == "json");
-    let values = values_of_file(&text, is_json)?;
+    let is_json = file.extension().is_some_and(|extension| extension == "json");
+    let text = if is_json { String::from_utf8(bytes).ok() } else { hcl::decode(bytes) };
+    let values = values_of_file(&text.ok_or("it is not UTF-8 text")?, is_json)?;
     let name = file.file_name().unwrap_or_default().to_string_lossy();
     let named = |(variable, value)| match value {
         Given::Value(value) => (variable, Given::Value(value.map_err(|it| it.within(&name)))),

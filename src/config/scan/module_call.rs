@@ -68,6 +68,8 @@ pub(super) struct Call {
     pub(super) name: String,
     pub(super) source: Option<Attribute>,
     pub(super) version: Option<Attribute>,
+    /// Whether `version` is from an override file, and replaces another one.
+    is_version_replaced: bool,
     /// The values for the module's variables. Later ones replace earlier ones.
     pub(super) arguments: Vec<(String, ExpressionText)>,
     pub(super) at: Location,
@@ -84,6 +86,7 @@ impl Call {
             name: block.labels[0].clone(),
             source: block.content.attribute("source").cloned(),
             version: block.content.attribute("version").cloned(),
+            is_version_replaced: false,
             arguments: arguments.chain(escaped).map(Attribute::named).collect(),
             at: block.at.clone(),
             test_file: None,
@@ -98,6 +101,7 @@ impl Call {
             name: run.labels[0].clone(),
             source: module.content.attribute("source").cloned(),
             version: module.content.attribute("version").cloned(),
+            is_version_replaced: false,
             arguments: variables.map(Attribute::named).collect(),
             at: module.at.clone(),
             test_file: Some(test_file.to_owned()),
@@ -106,6 +110,7 @@ impl Call {
 
     pub(super) fn override_with(&mut self, later: Self) {
         self.source = later.source.or(self.source.take());
+        self.is_version_replaced |= self.version.is_some() && later.version.is_some();
         self.version = later.version.or(self.version.take());
         self.arguments.extend(later.arguments);
     }
@@ -190,6 +195,11 @@ impl Call {
                 let text = wanted.as_text().ok_or_else(|| CONSTRAINT_NOT_TEXT.to_owned());
                 let text = text.and_then(|text| checked_constraint(text.to_string()));
                 Some(text.map_err(|text| problem(&version.at, text))?)
+            }
+            // Terraform keeps the earlier constraint, and OpenTofu drops it.
+            (Some(version), None) if self.is_version_replaced => {
+                let text = format!("an override must not set the `version` of `{name}` to null");
+                return Err(problem(&version.at, text));
             }
             (_, _) => None,
         };

@@ -422,6 +422,16 @@ mod tests {
     }
 
     #[test]
+    fn override_cannot_remove_a_version() {
+        let call = |version| format!("module \"m\" {{\nsource = \"a/b/c\"\n{version}\n}}\n");
+        for (first, is_accepted) in [("version = \"1.0.0\"", false), ("", true)] {
+            let (first, second) = (call(first), call("version = null"));
+            let scan = scan(&[("a.tf", &first), ("override.tf", &second)], Tool::Terraform);
+            assert_eq!(scan.is_ok(), is_accepted, "{first}");
+        }
+    }
+
+    #[test]
     fn what_the_tools_may_read_in_another_way_is_no_source() {
         let call = "module \"m\" {\n  source = \"./${var.v}\"\n}\n";
         let variable = |more: &str| format!("variable \"v\" {{\n  default = 1\n  {more}\n}}\n");
@@ -517,9 +527,9 @@ mod tests {
     }
 
     #[test]
-    fn files_that_are_no_text_are_told() {
+    fn files_that_are_not_text_are_reported() {
         let directory = tempfile::tempdir().unwrap();
-        std::fs::write(directory.path().join("a.tf"), b"# \xff").unwrap();
+        std::fs::write(directory.path().join("a.tf"), b"a = \"\xff\"").unwrap();
         let error = scan_module(directory.path(), Tool::Terraform, ModuleKind::Root).unwrap_err();
         assert_eq!(error.problems()[0].text, "the file is not UTF-8 text");
     }

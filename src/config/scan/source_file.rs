@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::file_set::{FileName, Syntax};
 use super::problem::{Location, Problem};
 use crate::disk::{self, Boundary};
-use crate::document::MAX_HCL_BYTES;
+use crate::document::{MAX_HCL_BYTES, hcl};
 
 /// The maximum size of a JSON file in bytes. Generated files can be several megabytes large.
 const MAX_JSON_BYTES: u64 = 16 << 20;
@@ -45,8 +45,11 @@ impl SourceFile {
             None => disk::read_capped(&path, cap).map_err(|error| error.source.into()),
         };
         let bytes = bytes.map_err(|error| Problem::unreadable(&at, &error))?;
-        let text = String::from_utf8(bytes);
-        let text = text.map_err(|_| Problem::new(&at, "the file is not UTF-8 text"))?;
+        let text = match file.syntax {
+            Syntax::Native => hcl::decode(bytes),
+            Syntax::Json => String::from_utf8(bytes).ok(),
+        };
+        let text = text.ok_or_else(|| Problem::new(&at, "the file is not UTF-8 text"))?;
         Ok(Self::new(shown, text.strip_prefix('\u{feff}').unwrap_or(&text).to_owned()))
     }
 

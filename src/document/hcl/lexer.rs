@@ -82,6 +82,24 @@ enum Open<'t> {
     Bare,
 }
 
+/// The text of a file. Like the tools, this accepts other encodings than UTF-8 in comments.
+pub fn decode(bytes: Vec<u8>) -> Option<String> {
+    let text = match String::from_utf8(bytes) {
+        Ok(text) => return Some(text),
+        Err(error) => String::from_utf8_lossy(error.as_bytes()).into_owned(),
+    };
+    let mut lexer = Lexer::new(text.strip_prefix('\u{feff}').unwrap_or(&text));
+    loop {
+        let token = lexer.next().ok()?;
+        if token.kind == TokenKind::End {
+            return Some(text);
+        }
+        if token.kind != TokenKind::Newline && token.text.contains(char::REPLACEMENT_CHARACTER) {
+            return None;
+        }
+    }
+}
+
 /// Longer symbols come first.
 const SYMBOLS: [&str; 23] = [
     "...", "==", "!=", ">=", "<=", "&&", "||", "::", "=>", ".", ",", "*", "/", "%", "+", "-", "=",
@@ -345,6 +363,20 @@ fn number_length(text: &str) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_comments_may_have_another_encoding() {
+        for (bytes, is_accepted) in [
+            (&b"# caf\xe9\na = 1"[..], true),
+            (b"\xef\xbb\xbfa = 1 // \xf0", true),
+            (b"/* \xe2\x80*/ a = 1", true),
+            (b"a = \"# \xe9\"", false),
+            (b"a = <<E\n# \xe9\nE\n", false),
+            (b"/* */ \xe9 = 1", false),
+        ] {
+            assert_eq!(decode(bytes.to_vec()).is_some(), is_accepted, "{}", bytes.escape_ascii());
+        }
+    }
 
     #[test]
     fn numbers_and_heredocs_end_where_the_tools_end_them() {

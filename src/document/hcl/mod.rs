@@ -11,6 +11,6 @@ mod template;
 pub use expression::{
     BinaryOperator, Call, Conditional, Expression, For, Splat, TemplatePart, UnaryOperator,
 };
-pub use lexer::{MAX_DEPTH, SyntaxError};
+pub use lexer::{MAX_DEPTH, SyntaxError, decode};
 pub use parser::{parse_expression, parse_template};
 pub use structure::{Attribute, Block, Body, item_places, scan};
