@@ -68,11 +68,6 @@ pub(super) fn escape_path(path: &[u8]) -> String {
     escape(path, b"-_.~$&+,/:;=@")
 }
 
-/// Decodes a path and encodes it again, as the tools do when they write a URL that they changed.
-pub(super) fn normal_path(path: &str) -> Option<String> {
-    Some(escape_path(&unescape(path)?))
-}
-
 /// Sorts a query by key, keeping the order of equal keys, and encodes it again. Returns `None` if
 /// it is malformed.
 pub fn sorted_query(query: &str) -> Option<String> {

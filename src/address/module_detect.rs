@@ -4,6 +4,9 @@
 //! The first shorthand that matches wins. OpenTofu asks a Bitbucket service which kind of
 //! repository a `bitbucket.org/…` source is. That would be a request while parsing, and the answer
 //! can only be Git nowadays, so Git is assumed for both tools.
+//!
+//! Attack and answer: *a shorthand that the tools expand to another text*, so that they download the
+//! module again after it was checked. They escape unusual characters in many ways, so these are refused.
 
 use super::go_url;
 use super::{ModuleSourceError, Tool};
@@ -22,16 +25,31 @@ pub(super) struct Detected {
 
 type Answer = Result<Option<Detected>, ModuleSourceError>;
 
-/// Finds the full form of `source`, which has no subdirectory. Returns `None` if it is not a
+/// Finds the full form of `source`, from which `subdir` was split off. Returns `None` if it is not a
 /// shorthand.
-pub(super) fn detect(source: &str, tool: Tool) -> Answer {
+pub(super) fn detect(source: &str, subdir: &str, tool: Tool) -> Answer {
     let detectors = [github, scp, bitbucket, gcs, s3];
     for detector in detectors {
         if let Some(detected) = detector(source, tool)? {
-            return Ok(Some(detected));
+            let unusual = || ModuleSourceError::UnusualShorthand(source.to_owned());
+            return is_plain(source, &detected.url, subdir)
+                .then_some(Some(detected))
+                .ok_or_else(unusual);
         }
     }
     Ok(absolute_path(source))
+}
+
+/// Whether the tools expand `source` to `url` as well, and leave `subdir` as it is.
+fn is_plain(source: &str, url: &str, subdir: &str) -> bool {
+    let needs_no_escapes = |text: &str| go_url::escape_path(text.as_bytes()) == text;
+    let (address, query) = split_query(url);
+    let subdir = if address.contains('%') { subdir } else { &subdir.replace('*', "") };
+    !source.contains(|c: char| c == '#' || c.is_control())
+        && !split_query(source).0.contains('%')
+        && query != "?"
+        && needs_no_escapes(&address.replace('%', ""))
+        && needs_no_escapes(subdir)
 }
 
 fn full(getter: Option<&'static str>, url: String) -> Detected {
@@ -64,9 +82,9 @@ fn github(source: &str, _: Tool) -> Answer {
     if owner.is_empty() || repository.is_empty() {
         return Err(bad());
     }
-    let repository = go_url::normal_path(&format!("{owner}/{repository}")).ok_or_else(bad)?;
+    let repository = go_url::escape_path(format!("{owner}/{repository}").as_bytes());
     let below = match parts.next() {
-        Some(below) => format!("//{}", go_url::normal_path(below).ok_or_else(bad)?),
+        Some(below) => format!("//{}", go_url::escape_path(below.as_bytes())),
         None => String::new(),
     };
     let repository = with_git_suffix(&repository);
@@ -97,9 +115,10 @@ fn bitbucket(source: &str, _: Tool) -> Answer {
         return Ok(None);
     };
     let (path, query) = split_query(rest);
-    let path = go_url::normal_path(path)
-        .ok_or_else(|| malformed(source, "`bitbucket.org/OWNER/REPOSITORY`"))?;
-    let path = with_git_suffix(&path);
+    if path.is_empty() {
+        return Err(malformed(source, "`bitbucket.org/OWNER/REPOSITORY`"));
+    }
+    let path = with_git_suffix(&go_url::escape_path(path.as_bytes()));
     Ok(Some(full(Some("git"), format!("https://bitbucket.org/{path}{query}"))))
 }
 

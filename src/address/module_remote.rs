@@ -26,7 +26,7 @@ impl RemoteModule {
         if given.subdir.starts_with("../") {
             return Err(ModuleSourceError::SubdirOutside(text.to_owned()));
         }
-        let detected = full_form(&given.package, tool)?;
+        let detected = full_form(&given, tool)?;
         let Split { package, subdir } = module_subdir::split(&detected);
         let subdir = match (subdir.as_str(), given.subdir.as_str()) {
             (found, "") => found.to_owned(),
@@ -159,12 +159,12 @@ fn split_forced(text: &str) -> (Option<&str>, &str) {
 }
 
 /// The package with a scheme: as written if it has one, otherwise the full form of its shorthand.
-fn full_form(package: &str, tool: Tool) -> Result<String, ModuleSourceError> {
+fn full_form(Split { package, subdir }: &Split, tool: Tool) -> Result<String, ModuleSourceError> {
     let (forced, rest) = split_forced(package);
     if go_url::scheme(rest).is_some() {
         return Ok(package.to_owned());
     }
-    let Some(detected) = module_detect::detect(rest, tool)? else {
+    let Some(detected) = module_detect::detect(rest, subdir, tool)? else {
         return Err(ModuleSourceError::Unrecognised(package.to_owned()));
     };
     Ok(match forced.or(detected.getter) {
@@ -202,6 +202,27 @@ mod tests {
             let module = RemoteModule::parse(&location, Tool::Terraform).unwrap();
             let refused = module.refused_from(&Url::parse(asked).unwrap());
             assert_eq!(refused.is_some(), is_refused, "{asked} {location}");
+        }
+    }
+
+    #[test]
+    fn shorthands_that_the_tools_expand_in_another_way_are_refused() {
+        for (text, is_accepted) in [
+            ("github.com/a/b//*?ref=a%2Fb", true),
+            ("git@h.example:a b?", true),
+            ("b.s3.amazonaws.com/k.zip//m", true),
+            ("github.com/a/b?", false),
+            ("github.com/a/b//s?", false),
+            ("github.com/a/b#", false),
+            ("github.com/a/%62.git", false),
+            ("github.com/a/b//s t", false),
+            ("github.com/a/b c//*", false),
+            ("git@h.example:a?&", false),
+            ("git@hé.example:a", false),
+            ("b.s3.amazonaws.com/a b.zip", false),
+            ("www.googleapis.com/storage/v1/b/é.zip", false),
+        ] {
+            assert_eq!(RemoteModule::parse(text, Tool::Terraform).is_ok(), is_accepted, "{text}");
         }
     }
 

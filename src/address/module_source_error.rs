@@ -14,6 +14,8 @@ pub enum ModuleSourceError {
     SubdirOutside(String),
     #[error("module source `{text}` is malformed; expected {form}")]
     Shorthand { text: String, form: &'static str },
+    #[error("module source `{0}` is a short form with unusual characters or an empty query")]
+    UnusualShorthand(String),
     #[error("`{0}` is not a module address; expected `[HOST/]NAMESPACE/NAME/SYSTEM`")]
     Components(String),
     #[error("`{0}` is a local path, not an address in a module registry")]
@@ -43,6 +45,8 @@ impl Failure for ModuleSourceError {
     fn advice(&self) -> Advice {
         match self {
             Self::Unrecognised(text) => ExitCode::Usage.hint(unrecognised_hint(text)),
+            Self::UnusualShorthand(_) => ExitCode::Usage
+                .hint("write the full URL, such as `git::https://github.com/OWNER/REPOSITORY.git`"),
             Self::Host { source, .. } | Self::EncodedHost { source, .. } => source.advice(),
             Self::TargetSystem { .. } => {
                 ExitCode::Usage.hint("use only lower-case letters and digits for the target system")

@@ -90,7 +90,9 @@ fn kind_of(error: &ModuleSourceError) -> &'static str {
         }
         ModuleSourceError::Shorthand { form, .. } if form.contains("googleapis") => "bad_gcs_url",
         ModuleSourceError::Shorthand { form, .. } if form.contains("S3") => "bad_s3_url",
-        ModuleSourceError::Shorthand { .. } => "another shorthand",
+        ModuleSourceError::Shorthand { .. } | ModuleSourceError::UnusualShorthand(_) => {
+            "another shorthand"
+        }
         ModuleSourceError::Components(_) => "registry_component_count",
         ModuleSourceError::LocalPath(_) => "registry_local_path",
         ModuleSourceError::Host { .. } => "registry_bad_host",
