@@ -258,7 +258,7 @@ pub enum PackageFailure {
     Unsigned(SignatureDemand),
     #[error(
         "the package is signed by key `{got}`, but this provider is known to use {}",
-        quoted(known)
+        if known.is_empty() { "no key".to_owned() } else { quoted(known) }
     )]
     ChangedKey {
         /// Fingerprint of the signing key.

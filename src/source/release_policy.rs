@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use crate::address::{Hostname, ProviderAddr};
 use crate::document::{AgeLimit, RefusedRelease, ReleaseRules};
 use crate::hash::{HashScheme, PackageHash};
-use crate::source::PackageMeta;
+use crate::source::{PackageMeta, SourceError};
 use crate::version::Version;
 
 /// The rules for releases, and for which hosts their age could not be checked.
@@ -21,7 +21,7 @@ pub struct ReleasePolicy {
     refused: Mutex<BTreeSet<RefusedRelease>>,
     /// The versions that were old enough, and how old they had to be.
     passed: Mutex<BTreeMap<(ProviderAddr, Version), AgeLimit>>,
-    /// The digests of archives in lock files, by version. Only these packages may have any age.
+    /// The hashes in lock files, by version. Only these packages may have any age.
     locked: Mutex<BTreeMap<(ProviderAddr, Version), BTreeSet<PackageHash>>>,
 }
 
@@ -78,18 +78,36 @@ impl ReleasePolicy {
     /// Notes the hashes that a lock file has for a version.
     pub fn note_locked(&self, addr: &ProviderAddr, version: &Version, hashes: &[PackageHash]) {
         let mut locked = self.locked.lock().unwrap_or_else(PoisonError::into_inner);
-        for hash in hashes.iter().filter(|hash| hash.scheme() == HashScheme::Zh) {
+        for hash in hashes.iter().filter(|hash| hash.scheme() != HashScheme::Other) {
             locked.entry((addr.clone(), version.clone())).or_default().insert(hash.clone());
         }
     }
 
-    /// Why a package is too new, although its version is old enough or locked.
-    pub fn refusal_of_package(&self, meta: &PackageMeta) -> Option<Box<RefusedRelease>> {
+    /// Fails if a package is too new, although its version is old enough or locked. `contents` are its
+    /// `h1:` hashes, or empty before it is fetched. They decide if lock files name no archives.
+    pub fn check_package(
+        &self,
+        meta: &PackageMeta,
+        contents: &[PackageHash],
+    ) -> Result<(), SourceError> {
+        self.refusal_of_package(meta, contents).map_or(Ok(()), |it| Err(SourceError::Refused(it)))
+    }
+
+    fn refusal_of_package(
+        &self,
+        meta: &PackageMeta,
+        contents: &[PackageHash],
+    ) -> Option<Box<RefusedRelease>> {
         let id = &meta.id;
         let release = (id.addr.clone(), id.version.clone());
         let unless_locked = || {
             let locked = self.locked.lock().unwrap_or_else(PoisonError::into_inner);
-            let is_locked = locked.get(&release)?.contains(&PackageHash::zh(meta.announced()?));
+            let locked = locked.get(&release)?;
+            let is_locked = if locked.iter().any(|hash| hash.scheme() == HashScheme::Zh) {
+                locked.contains(&PackageHash::zh(meta.announced()?))
+            } else {
+                contents.is_empty() || contents.iter().any(|hash| locked.contains(hash))
+            };
             self.rules.age_of_provider(&id.addr, &id.version).filter(|_| !is_locked)
         };
         let limit = self.passed().get(&release).copied().or_else(unless_locked)?;

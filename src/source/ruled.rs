@@ -43,10 +43,7 @@ impl Source for RuledSource {
     ) -> BoxFuture<'a, Result<PackageMeta, SourceError>> {
         async {
             let meta = self.source.package_meta(id).await?;
-            match self.policy.refusal_of_package(&meta) {
-                Some(refused) => Err(SourceError::Refused(refused)),
-                None => Ok(meta),
-            }
+            self.policy.check_package(&meta, &[]).map(|()| meta)
         }
         .boxed()
     }

@@ -186,6 +186,19 @@ impl ProviderProofs {
         self.is_signed
     }
 
+    /// The first signed version, if only the mirror itself says that the provider is signed. Blocks.
+    pub fn unconfirmed_signature(&self) -> Option<&Version> {
+        let is_enforced = self.rules.enforcement.counts_for(self.addr.hostname());
+        let is_confirmed = is_enforced || !self.known.is_empty();
+        self.first_signed().values().min().filter(|_| !is_confirmed)
+    }
+
+    /// Whether the records show that the registry offers the provider without signatures. Blocks.
+    pub fn is_published_unsigned(&self) -> bool {
+        let has_document = |version| self.prove(version).document.is_some();
+        !self.is_signed && self.records.keys().any(has_document)
+    }
+
     /// The fingerprints of all keys that were ever listed or revoked, even if they signed nothing.
     pub fn seen_keys(&self) -> &BTreeSet<String> {
         self.seen_keys.get_or_init(|| {

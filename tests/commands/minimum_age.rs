@@ -319,12 +319,26 @@ fn modules_are_held_back_where_their_registry_has_dates() {
 #[test]
 fn a_new_package_of_a_locked_version_is_held_back() {
     let scene = scene("min_age = \"7d\"\n");
-    let other = "0".repeat(64);
-    let lock =
-        format!("provider \"{NET}\" {{\nversion = \"2.0.0\"\nhashes = [\"zh:{other}\"]\n}}\n");
-    scene.cx.write(".terraform.lock.hcl", lock);
-    for outcome in [scene.run(["lock"]), scene.mirror(["--root", "."])] {
-        assert_ne!(outcome.code, 0, "{outcome}");
-        assert!(timeless(&outcome).stderr.contains(HELD), "{outcome}");
+    for other in [format!("zh:{}", "0".repeat(64)), format!("h1:{}=", "A".repeat(43))] {
+        let lock =
+            format!("provider \"{NET}\" {{\nversion = \"2.0.0\"\nhashes = [\"{other}\"]\n}}\n");
+        scene.cx.write(".terraform.lock.hcl", lock);
+        // The second time, the package may be in the cache.
+        for outcome in [scene.run(["lock"]), scene.run(["lock"]), scene.mirror(["--root", "."])] {
+            assert_ne!(outcome.code, 0, "{outcome}");
+            assert!(timeless(&outcome).stderr.contains(HELD), "{outcome}");
+        }
     }
+}
+
+#[test]
+fn a_package_passes_by_its_h1_in_a_lock_file() {
+    let scene = scene("");
+    scene.install([]).expect_code(0);
+    scene.cx.write("provender.hcl", "min_age = \"7d\"\n");
+    let lock_file = scene.lock_file().unwrap();
+    let lines: Vec<&str> = lock_file.lines().filter(|line| !line.contains("zh:")).collect();
+    scene.cx.write(".terraform.lock.hcl", lines.join("\n"));
+    scene.mirror(["--root", "."]).expect_code(0);
+    scene.run(["lock", "--no-cache", "--platform", LINUX]).expect_code(0);
 }

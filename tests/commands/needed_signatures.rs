@@ -4,6 +4,7 @@ use std::fs;
 
 use serde_json::json;
 
+use super::forged_disks::copy;
 use super::scene::{HOST, LINUX, Scene, module};
 use crate::support::archive::{self, Member};
 use crate::support::registry::paths;
@@ -40,18 +41,18 @@ fn mirror_without_signatures_adds_nothing_to_a_provider_that_is_signed() {
     write_unsigned_mirror(&scene);
     let server = TestServer::of_directory(&scene.cx.work().join("unsigned"));
     forget(&mut scene);
-    let copy = |from: &str, to: &str, more: &[&str]| {
+    let bring = |from: &str, to: &str, more: &[&str]| {
         let usual = ["mirror", NEW, "--platform", LINUX, "--from", from];
         let to = ["--to", to];
         scene.cx.run(usual.iter().chain(&to).chain(more))
     };
     for from in ["unsigned".to_owned(), server.url("/")] {
         for (to, more) in [("mirror", &[][..]), ("copy", &["--keys", "keys.txt"])] {
-            let outcome = copy(&from, to, more).expect_code(10);
+            let outcome = bring(&from, to, more).expect_code(10);
             assert!(outcome.stderr.contains("must be signed"), "{outcome}");
         }
         // Nothing asks for a signature here.
-        copy(&from, "other", &[]).expect_code(0);
+        bring(&from, "other", &[]).expect_code(0);
     }
     scene.run(["verify", "--mirror", "mirror"]).expect_code(0);
 }
@@ -76,6 +77,38 @@ fn registry_that_lists_no_key_any_more_is_refused() {
     forget(&mut scene);
     mirror(&scene, "other", &["--keys", "keys.txt"]).expect_code(10);
     mirror(&scene, "other", &[]).expect_code(0);
+}
+
+#[test]
+fn signature_of_a_stranger_does_not_hide_the_releases_of_a_publisher_without_keys() {
+    let mut scene = Scene::of([ProviderSpec::new("acme/net").version("0.0.1")]);
+    scene.cx.config(&scene.registry.host_block(TOFU));
+    let net = format!("{TOFU}/acme/net");
+    let mirror = |scene: &Scene, more: &[&str]| {
+        scene.cx.run(["--tool", "tofu", "mirror", "--platform", LINUX].iter().chain(more))
+    };
+    mirror(&scene, &[&net, "--to", "disk"]).expect_code(0);
+    forget(&mut scene);
+    let keyless = ProviderSpec::new("acme/net").version("1.0.0");
+    scene.registry.publish(&keyless.signing(Signing::NoKeys));
+    mirror(&scene, &[&net, "--to", "mirror"]).expect_code(0);
+    let index = format!("mirror/{net}/index.json");
+    let listed = scene.cx.read(&index);
+
+    let outcome = mirror(&scene, &["--from", "disk", "--to", "mirror"]).expect_code(10);
+    assert!(outcome.stderr.contains("is known to use no key"), "{outcome}");
+    assert_eq!(scene.cx.read(&index), listed);
+
+    let record = |dir: &str| scene.cx.work().join(format!("{dir}/{net}/records/0.0.1"));
+    copy(&record("disk"), &record("mirror"));
+    let outcome = mirror(&scene, &[&net, "--to", "mirror", "--check"]).expect_code(10);
+    assert!(outcome.stderr.contains("because version 0.0.1 in the mirror is"), "{outcome}");
+    assert_eq!(scene.cx.read(&index), listed);
+
+    fs::remove_dir_all(record("mirror")).unwrap();
+    mirror(&scene, &[&net, "--to", "mirror", "--check"]).expect_code(0);
+    // A publisher may begin to sign.
+    mirror(&scene, &["--from", "disk", "--to", "mirror", "--accept-new-keys"]).expect_code(0);
 }
 
 #[test]

@@ -58,7 +58,7 @@ impl Hasher<'_> {
         }
         let meta = self.obtainer.source.package_meta(id).await?;
         match self.vouched(tool, &meta)? {
-            Some(hashed) => Ok(LookedUp::Known(hashed)),
+            Some(hashed) => self.if_old_enough(&meta, hashed).map(LookedUp::Known),
             None => Ok(LookedUp::Unknown(meta)),
         }
     }
@@ -87,7 +87,18 @@ impl Hasher<'_> {
             on_blocking_pool(move || TempDir::create_private_in(&temporary)).await?
         };
         let target = scratch.path().join(meta.id.platform.to_string());
-        self.of_archive(self.obtainer.obtain(&meta, &target, slot).await?).await
+        let hashed = self.of_archive(self.obtainer.obtain(&meta, &target, slot).await?).await?;
+        self.if_old_enough(&meta, hashed)
+    }
+
+    fn if_old_enough(
+        &self,
+        meta: &PackageMeta,
+        hashed: HashedPackage,
+    ) -> Result<HashedPackage, PackageFailure> {
+        let contents = [&hashed.archive[..], std::slice::from_ref(&hashed.h1)].concat();
+        self.obtainer.source.policy().check_package(meta, &contents)?;
+        Ok(hashed)
     }
 
     /// Hashes that OpenTofu locks without comparing them, so that no download is needed: those that

@@ -8,6 +8,9 @@
 //! Attacks and answers:
 //! - no key is listed, or a mirror has no signatures: a provider that is known to be signed needs a
 //!   signature, unless the signed document of the version is in the mirror and lists the package;
+//! - a publisher does not sign, and a stranger adds a release with a signature of their own, so that all
+//!   others seem to lack one: a first key from another mirror needs the user's consent, and a run that
+//!   finds such a release in its own mirror fails and leaves the views as they are;
 //! - a key is only listed at first, and signs later: newly listed keys are reported, and are
 //!   trusted only after a package that they signed was accepted; a package that only such a key has
 //!   signed needs the user's consent (`--accept-new-keys`);
@@ -37,10 +40,11 @@ use crate::address::ProviderAddr;
 use crate::document::{KnownSigners, PackageId};
 use crate::http::Memo;
 use crate::ops::blocking::on_blocking_pool;
+use crate::ops::mirror::run::registry_sums;
 use crate::ops::packages::seen_signers::{add, add_first, today};
 use crate::ops::{PackageFailure, Reporter, SignatureDemand};
 use crate::package::fingerprints;
-use crate::source::ShasumsProof;
+use crate::source::{PackageMeta, ShasumsProof};
 use crate::store::{MirrorLock, MirrorStore, ProofRules, ProviderProofs, SignerFile, StoreError};
 
 /// What to do about a key that has not signed the provider before.
@@ -99,23 +103,25 @@ impl KeyTrust {
     }
 
     /// Rejects a package that lacks a required signature, or whose signer is not trusted for the
-    /// provider. Every package is checked before it is downloaded. `sums` is the signed document
-    /// from its source, if there is one.
+    /// provider. Every package is checked before it is downloaded.
     ///
     /// If this machine cannot remember keys at all, that is only a warning.
     pub(in crate::ops) async fn check(
         &self,
         store: &MirrorStore,
-        id: &PackageId,
-        sums: Option<&ShasumsProof>,
+        meta: &PackageMeta,
         new_keys: NewKeys,
         reporter: &dyn Reporter,
     ) -> Result<(), PackageFailure> {
-        let addr = &id.addr;
+        let (addr, sums) = (&meta.id.addr, meta.shasums());
         let proofs = self.proofs(store, addr).await?;
         let known = proofs.signers();
-        let judged = judge(&proofs, &known, id, signer_of(sums), new_keys).await;
-        if let Err(PackageFailure::ChangedKey { .. }) = judged {
+        let judged = judge(&proofs, &known, meta, new_keys).await;
+        let is_disputed = match &judged {
+            Err(PackageFailure::Unsigned(SignatureDemand::Record(_))) => sums.is_some(),
+            other => matches!(other, Err(PackageFailure::ChangedKey { .. })),
+        };
+        if is_disputed {
             self.refused.lock().unwrap_or_else(PoisonError::into_inner).insert(addr.clone());
         }
         judged?;
@@ -139,11 +145,10 @@ impl KeyTrust {
         &self,
         _lock: &MirrorLock,
         store: &MirrorStore,
-        id: &PackageId,
-        sums: Option<&ShasumsProof>,
+        meta: &PackageMeta,
         new_keys: NewKeys,
     ) -> Result<(), PackageFailure> {
-        let signer = signer_of(sums);
+        let (id, signer) = (&meta.id, signer_of(meta.shasums()));
         if self.stored().contains(&(id.addr.clone(), signer.cloned())) {
             return Ok(());
         }
@@ -159,7 +164,7 @@ impl KeyTrust {
         if known.is_empty() && signer.is_none() {
             return Ok(());
         }
-        judge(&proofs, &known, id, signer, new_keys).await
+        judge(&proofs, &known, meta, new_keys).await
     }
 
     /// Notes who signed a package that this run has stored.
@@ -211,7 +216,7 @@ impl KeyTrust {
         Ok(!on_blocking_pool(move || proofs.signers()).await.is_subset(&learnt))
     }
 
-    /// Whether only the mirror itself vouches for the keys in its records, and the source uses another one.
+    /// Whether only the mirror itself vouches for the keys in its records, and the source uses another one, or none.
     /// Either can be forged, so the run lists neither.
     pub(in crate::ops) fn is_disputed(&self, store: &MirrorStore, addr: &ProviderAddr) -> bool {
         self.refused.lock().unwrap_or_else(PoisonError::into_inner).contains(addr)
@@ -256,17 +261,21 @@ fn signer_of(sums: Option<&ShasumsProof>) -> Option<&String> {
 async fn judge(
     proofs: &Arc<ProviderProofs>,
     known: &BTreeSet<String>,
-    id: &PackageId,
-    signer: Option<&String>,
+    meta: &PackageMeta,
     new_keys: NewKeys,
 ) -> Result<(), PackageFailure> {
-    let Some(signer) = signer else {
-        return check_unsigned(Arc::clone(proofs), id.clone()).await;
+    let Some(signer) = signer_of(meta.shasums()) else {
+        return check_unsigned(Arc::clone(proofs), meta.id.clone()).await;
     };
     if proofs.is_revoked(signer) {
         return Err(PackageFailure::RevokedKey { fingerprint: signer.clone() });
     }
-    if known.is_empty() || known.contains(signer) || new_keys == NewKeys::Accept {
+    if known.contains(signer) || new_keys == NewKeys::Accept {
+        return Ok(());
+    }
+    let (proofs, is_of_registry) = (Arc::clone(proofs), registry_sums(meta).is_some());
+    let may_be_first = move || is_of_registry || !proofs.is_published_unsigned();
+    if known.is_empty() && on_blocking_pool(may_be_first).await {
         return Ok(());
     }
     Err(PackageFailure::ChangedKey { got: signer.clone(), known: known.iter().cloned().collect() })
@@ -275,10 +284,13 @@ async fn judge(
 /// Rejects an unsigned package if it needs a signature and the mirror does not already prove it.
 /// Its bytes are compared later.
 async fn check_unsigned(proofs: Arc<ProviderProofs>, id: PackageId) -> Result<(), PackageFailure> {
-    let is_allowed = move || !proofs.is_signed() || proofs.digest_of(&id).is_ok();
-    if on_blocking_pool(is_allowed).await {
-        Ok(())
-    } else {
-        Err(PackageFailure::Unsigned(SignatureDemand::Provider))
-    }
+    on_blocking_pool(move || {
+        if !proofs.is_signed() || proofs.digest_of(&id).is_ok() {
+            return Ok(());
+        }
+        let version = proofs.unconfirmed_signature().cloned();
+        let demand = version.map_or(SignatureDemand::Provider, SignatureDemand::Record);
+        Err(PackageFailure::Unsigned(demand))
+    })
+    .await
 }

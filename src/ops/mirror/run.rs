@@ -417,17 +417,18 @@ impl Run<'_> {
 
     pub(super) async fn check_signer(&self, meta: &PackageMeta) -> Result<(), PackageFailure> {
         let (new_keys, reporter) = (self.request.new_keys, self.fetcher.reporter);
-        let sums = meta.shasums();
-        self.key_trust.check(self.store, &meta.id, sums, new_keys, reporter).await
+        self.key_trust.check(self.store, meta, new_keys, reporter).await
     }
 
-    async fn check_signer_again(
+    /// The checks that need the `hashes` of a package, or what other processes have stored by now.
+    async fn check_fetched(
         &self,
         lock: &MirrorLock,
         meta: &PackageMeta,
+        hashes: &[PackageHash],
     ) -> Result<(), PackageFailure> {
-        let (new_keys, sums) = (self.request.new_keys, meta.shasums());
-        self.key_trust.check_again(lock, self.store, &meta.id, sums, new_keys).await
+        self.source.policy().check_package(meta, hashes)?;
+        self.key_trust.check_again(lock, self.store, meta, self.request.new_keys).await
     }
 
     /// Records the signer of a package, unless only another mirror names it.
@@ -494,9 +495,10 @@ impl Run<'_> {
         let size = fetched.package.size();
         let (fetched, contents) = prove(move || inspected(fetched)).await?;
         let (zh, h1_zip) = (PackageHash::zh(fetched.package.digest()), contents.h1_zip.clone());
-        self.compare_with_locks(&id, &[zh, h1_zip, contents.h1_directory.clone()]);
+        let hashes = [zh, h1_zip, contents.h1_directory.clone()];
+        self.compare_with_locks(&id, &hashes);
         let (turn, lock) = self.lock().await?;
-        if let Err(failure) = self.check_signer_again(&lock, &meta).await {
+        if let Err(failure) = self.check_fetched(&lock, &meta, &hashes).await {
             fetched.file.discard();
             return Err(failure);
         }

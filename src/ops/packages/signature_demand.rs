@@ -2,21 +2,28 @@
 
 use std::fmt;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+use crate::version::Version;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SignatureDemand {
     /// `--require-signature`.
     Option,
-    /// The provider is known to be signed, according to `--keys`, this machine or other versions in
-    /// the mirror, or OpenTofu's setting requires a signature.
+    /// The provider is known to be signed, according to `--keys` or this machine, or OpenTofu's setting
+    /// requires a signature.
     Provider,
+    /// Only the signature of this version in the mirror says so, and a stranger may have made it.
+    Record(Version),
 }
 
 impl SignatureDemand {
-    pub(in crate::ops) fn hint(self) -> &'static str {
+    pub(in crate::ops) fn hint(&self) -> &'static str {
         match self {
             Self::Option => "leave out `--require-signature` if checksums are enough",
             Self::Provider => {
                 "use a source that passes the signature on; if the registry itself no longer has one, ask the publisher why"
+            }
+            Self::Record(_) => {
+                "use a source that passes the signature on; if the publisher has never signed, somebody has changed the mirror: delete that version with its directory in `records`"
             }
         }
     }
@@ -24,9 +31,12 @@ impl SignatureDemand {
 
 impl fmt::Display for SignatureDemand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Option => "`--require-signature` is set",
-            Self::Provider => "packages of this provider must be signed",
-        })
+        match self {
+            Self::Option => f.write_str("`--require-signature` is set"),
+            Self::Provider => f.write_str("packages of this provider must be signed"),
+            Self::Record(version) => {
+                write!(f, "it must be signed because version {version} in the mirror is")
+            }
+        }
     }
 }
