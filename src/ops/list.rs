@@ -154,7 +154,9 @@ impl ListedMirror {
         let summary = &mut self.summary;
         for (addr, version, _) in &modules.modules {
             let present = mirror.present_module(addr, version, PresentCheck::Size)?;
-            if present.is_some() && mirror.is_listed(addr, version)? {
+            if let Some(evidence) = present
+                && mirror.is_offered(addr, version, &evidence)?
+            {
                 summary.modules.push(module(addr, Some(version.to_string())));
             }
         }

@@ -180,13 +180,17 @@ impl ModuleMirror {
         Ok(())
     }
 
-    /// Whether the list of versions contains `version`.
-    pub fn is_listed(
+    /// Whether clients find a version in the list, and are sent to the archive of its `evidence`.
+    pub fn is_offered(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
+        evidence: &ModuleEvidence,
     ) -> Result<bool, StoreError> {
-        Ok(self.listed(addr)?.contains(&version.normal()))
+        let download = self.version_dir(addr, version).join(DOWNLOAD_NAME);
+        let is_there = |answer: String| self.tree.holds(&download, answer.as_bytes());
+        Ok(self.listed(addr)?.contains(&version.normal())
+            && download_answer(evidence).is_some_and(is_there))
     }
 
     /// The versions in the list of a module; empty if the list does not exist.
@@ -350,7 +354,7 @@ impl ModuleMirror {
         Ok(answer.map(|answer| answer.versions).unwrap_or_default())
     }
 
-    fn present(
+    pub(super) fn present(
         &self,
         evidence: &Path,
         file: &Path,

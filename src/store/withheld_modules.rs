@@ -4,8 +4,8 @@
 //! The directory of such a version moves below `withheld`, and back once the version is allowed.
 //!
 //! Others may be able to write to the mirror. Attacks and answers:
-//! - *Another package beside a note*, for `mirror` to publish it: a version is listed again only if its
-//!   archive has the recorded digest.
+//! - *Another package beside a note*, for `mirror` to publish it: an archive comes back only if it has
+//!   the recorded digest, and the file `download` is written anew.
 //! - *A link in place of a version's directory*: it is removed, not moved;
 //! - *A program or a link in such a directory*: only the files of a module come back.
 
@@ -16,7 +16,7 @@ use crate::address::ModuleAddr;
 use crate::document::Withheld;
 use crate::store::mirror_layout::WITHHELD_DIR;
 use crate::store::module_inventory::{version_named, withheld_version};
-use crate::store::module_mirror::{ARCHIVE_NAME, DOWNLOAD_NAME, EVIDENCE_NAME};
+use crate::store::module_mirror::{ARCHIVE_NAME, EVIDENCE_NAME};
 use crate::store::{MirrorLock, ModuleMirror, PresentCheck, StoreError};
 use crate::version::ModuleVersion;
 
@@ -118,25 +118,34 @@ impl ModuleMirror {
         Ok(())
     }
 
-    /// Makes a denied version available again. Blocks.
+    /// Makes a denied version available again. Returns whether clients can get it. Blocks.
     pub fn release(
         &self,
         lock: &MirrorLock,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<(), StoreError> {
+    ) -> Result<bool, StoreError> {
         let (usual, away) = (self.version_dir(addr, version), self.away(addr, version));
-        for name in [ARCHIVE_NAME, EVIDENCE_NAME, DOWNLOAD_NAME] {
+        let (evidence, archive) = (away.join(EVIDENCE_NAME), away.join(ARCHIVE_NAME));
+        if self.present(&evidence, &archive, PresentCheck::Bytes)?.is_none() {
+            self.tree().remove(&archive)?;
+        }
+        for name in [ARCHIVE_NAME, EVIDENCE_NAME] {
             if self.tree().size(&away.join(name))?.is_some() {
                 self.tree().rename(&away.join(name), &usual.join(name))?;
             }
         }
+        let (evidence, archive) = (usual.join(EVIDENCE_NAME), usual.join(ARCHIVE_NAME));
+        let is_proved = self.present(&evidence, &archive, PresentCheck::Bytes)?.is_some();
+        if is_proved {
+            self.restate(lock, &usual)?;
+        }
         self.tree().remove(&away)?;
         self.tree().remove(&self.withheld_note(addr, version))?;
-        if self.present_module(addr, version, PresentCheck::Bytes)?.is_some() {
+        if is_proved {
             self.list_module(lock, addr, version)?;
         }
-        Ok(())
+        Ok(is_proved)
     }
 
     /// Where the directory of a version is while the version is denied.

@@ -123,6 +123,24 @@ fn only_the_recorded_archive_comes_back() {
 }
 
 #[test]
+fn files_that_were_changed_while_hidden_do_not_come_back() {
+    for (name, expected) in [("module.zip", &["0.9.0"][..]), ("download", &["0.9.0", "1.0.0"])] {
+        let scene = mirrored();
+        scene.cx.write("provender.hcl", DENY);
+        scene.mirror([NET]).expect_code(0);
+        let module = scene.cx.work().join(format!("mirror/modules/{}", app()));
+        let away = module.join("withheld/1.0.0").join(name);
+        let evil = vec![b'x'; fs::read(&away).unwrap().len()];
+        fs::write(away, &evil).unwrap();
+        allow(&scene);
+        let outcome = scene.mirror(["--check", &format!("{}@0.9.0", app())]).expect_code(0);
+        assert_eq!(seen(&scene, "mirror"), expected, "{name}");
+        assert_ne!(fs::read(module.join("1.0.0").join(name)).ok(), Some(evil));
+        assert_eq!(outcome.stderr.contains("nothing proves"), name == "module.zip", "{outcome}");
+    }
+}
+
+#[test]
 fn mirror_of_modules_is_not_emptied_by_a_project_file() {
     let scene = mirror_modules::scene();
     scene.mirror(["--all-versions", "--no-dependencies", &app()]).expect_code(0);

@@ -219,6 +219,32 @@ fn check_fails_if_a_tag_differs_from_that_on_the_disk() {
 }
 
 #[test]
+fn check_fails_if_the_default_branch_differs_from_that_on_the_disk() {
+    let scene = mirror_modules::scene();
+    let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+    git(&scene.cx.path("vpc"), &["branch", "dev"]);
+    scene.cx.write("root/main.tf", call("vpc", &source));
+    scene.run(["mirror", "--to", "disk", "--root", "root"]).expect_code(0);
+    bring(&scene, &[]).expect_code(0);
+    bring(&scene, &["--check"]).expect_code(0);
+    scene.cx.write("far/git/git.example.test/vpc.git/HEAD", "ref: refs/heads/dev\n");
+    let outcome = bring(&scene, &["--check"]).expect_code(10);
+    assert!(outcome.stderr.contains("differ in `HEAD`"), "{outcome}");
+}
+
+#[test]
+fn changed_location_of_a_module_is_replaced_by_every_run() {
+    let scene = far_side_with_module();
+    let download = format!("far/modules/{}/1.0.0/download", app());
+    let (right, app) = (scene.cx.read(&download), app());
+    for source in [["--from", "disk"], [&app, "--no-dependencies"]] {
+        scene.cx.write(&download, r#"{"location":"https://evil.example/a.zip"}"#);
+        scene.cx.run(["mirror", "--to", "far"].iter().chain(&source)).expect_code(0);
+        assert_eq!(scene.cx.read(&download), right);
+    }
+}
+
+#[test]
 fn repository_grows_after_a_branch_became_a_directory() {
     let scene = mirror_modules::scene();
     let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);

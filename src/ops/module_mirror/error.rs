@@ -38,6 +38,9 @@ pub enum ModuleMirrorError {
         /// The directory or file that this mirror's evidence belongs to.
         place: PathBuf,
     },
+    /// From a disk, with `--check`.
+    #[error("the disk and this mirror differ in `{}`", names.join("`, `"))]
+    OtherRefs { names: Vec<String>, place: PathBuf },
     /// From a disk.
     #[error("the disk's evidence about it {problem}")]
     Impossible { problem: &'static str },
@@ -97,6 +100,10 @@ impl Failure for ModuleMirrorError {
                 .hint("a plain web server cannot tell the two apart; mirror one of them into another directory"),
             Self::Impossible { .. } => ExitCode::Verification
                 .hint("check the mirror that the disk comes from with `provender verify --mirror DIR`, and copy it again"),
+            Self::OtherRefs { place, .. } => ExitCode::Verification.hint(format!(
+                "find out which is right; to take what the disk has, delete `{}` first",
+                place.display()
+            )),
             Self::SameVersion { .. } => ExitCode::Verification
                 .hint("if the publisher has released both, mirror it from the registry"),
             Self::Twin { place, .. } => ExitCode::Verification.hint(format!(

@@ -218,7 +218,7 @@ impl Import<'_> {
         }
         let is_there = move |store: &ModuleMirror| {
             let present = store.present_module(&wanted.0, &wanted.1, check)?;
-            Ok::<_, StoreError>(present.is_some() && store.is_listed(&wanted.0, &wanted.1)?)
+            present.map_or(Ok(false), |it| store.is_offered(&wanted.0, &wanted.1, &it))
         };
         if self.packages.in_store(is_there).await? {
             return Ok(Action::Kept);
@@ -386,6 +386,10 @@ impl Import<'_> {
             }
         };
         on_blocking_pool(move || disk::remove_dir_all(&copy)).await?;
+        if self.packages.present == PresentCheck::Bytes && !refused.is_empty() {
+            let place = self.packages.store.place(&self.packages.store.repository(place));
+            return Err(ModuleMirrorError::OtherRefs { names: refused, place });
+        }
         for name in refused {
             self.packages.reporter.warning(&format!(
                 "`{place}`: the disk would change `{name}`, which the mirror knows otherwise; the mirror keeps what it has"

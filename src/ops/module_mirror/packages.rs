@@ -235,8 +235,8 @@ impl<'p> Packages<'p> {
         let (wanted, check) = ((addr.clone(), version.clone()), self.present);
         let present = move |store: &ModuleMirror| {
             let evidence = store.present_module(&wanted.0, &wanted.1, check)?;
-            let is_listed = evidence.is_some() && store.is_listed(&wanted.0, &wanted.1)?;
-            Ok::<_, StoreError>((evidence, is_listed))
+            let is_offered = evidence.as_ref().map(|it| store.is_offered(&wanted.0, &wanted.1, it));
+            Ok::<_, StoreError>((evidence, is_offered.transpose()? == Some(true)))
         };
         match self.in_store(present).await? {
             (Some(_), _) if self.asks_again() => {
@@ -244,16 +244,11 @@ impl<'p> Packages<'p> {
                 let action = Action::Kept;
                 Ok(Obtained { action, ..same })
             }
-            (Some(evidence), is_listed) => {
+            (Some(evidence), is_offered) => {
                 let kept = self.kept_module(addr, version, evidence).await?;
                 self.compare(&kept, expected, &label(addr, version)).await?;
-                if self.present == PresentCheck::Bytes && self.effect == Effect::Write {
-                    let (_turn, lock) = self.lock().await?;
-                    let dir = self.store.version_dir(addr, version);
-                    self.in_store(move |store| store.restate(&lock, &dir)).await?;
-                }
-                if !is_listed && self.effect == Effect::Write {
-                    self.list_module(addr, version).await?;
+                if !is_offered && self.effect == Effect::Write {
+                    self.offer_module(addr, version).await?;
                 }
                 Ok(kept)
             }
@@ -281,14 +276,19 @@ impl<'p> Packages<'p> {
         Ok(())
     }
 
-    async fn list_module(
+    /// Writes the documents that lead clients to a version.
+    async fn offer_module(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<(), StoreError> {
         let (_turn, lock) = self.lock().await?;
         let (addr, version) = (addr.clone(), version.clone());
-        self.in_store(move |store| store.list_module(&lock, &addr, &version)).await
+        self.in_store(move |store| {
+            store.restate(&lock, &store.version_dir(&addr, &version))?;
+            store.list_module(&lock, &addr, &version)
+        })
+        .await
     }
 
     /// Lists a version if its archive matches its evidence; otherwise fetches it again.
@@ -300,7 +300,7 @@ impl<'p> Packages<'p> {
         let (wanted, check) = ((addr.clone(), version.clone()), self.present);
         let present = move |store: &ModuleMirror| store.present_module(&wanted.0, &wanted.1, check);
         if self.in_store(present).await?.is_some() {
-            self.list_module(addr, version).await?;
+            self.offer_module(addr, version).await?;
         } else {
             let anything = Expected::default();
             self.fetch_module(addr, version, &anything).await?;

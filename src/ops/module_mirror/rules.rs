@@ -116,21 +116,26 @@ impl Packages<'_> {
     async fn change(&self, addr: &ModuleAddr, elsewhere: &DeniedModules) -> Result<(), StoreError> {
         if self.effect == Effect::Preview {
             let decision = self.decide(addr, elsewhere).await?;
-            self.warn(addr, decision, elsewhere);
+            self.warn(addr, decision, elsewhere, &BTreeSet::new());
             return Ok(());
         }
         let (_turn, lock) = self.lock().await?;
         let decision = self.decide(addr, elsewhere).await?;
         let (withhold, release) = (decision.withhold.clone(), decision.release.clone());
         let changed = addr.clone();
-        self.in_store(move |store| {
+        let change = move |store: &ModuleMirror| {
             let mut notes = withhold.iter();
             notes.try_for_each(|(version, why)| store.withhold(&lock, &changed, version, why))?;
-            release.keys().try_for_each(|version| store.release(&lock, &changed, version))?;
-            store.put_away(&lock, &changed)
-        })
-        .await?;
-        self.warn(addr, decision, elsewhere);
+            let mut unproved = BTreeSet::new();
+            for version in release.into_keys() {
+                if !store.release(&lock, &changed, &version)? {
+                    unproved.insert(version);
+                }
+            }
+            store.put_away(&lock, &changed).map(|()| unproved)
+        };
+        let unproved = self.in_store(change).await?;
+        self.warn(addr, decision, elsewhere, &unproved);
         Ok(())
     }
 
@@ -140,9 +145,10 @@ impl Packages<'_> {
         addr: &ModuleAddr,
         decision: Decision<ModuleVersion>,
         elsewhere: &DeniedModules,
+        unproved: &BTreeSet<ModuleVersion>,
     ) {
         let taken_over = elsewhere.get(addr);
-        for warning in decision.warnings(&self.store.root(), addr, taken_over, &BTreeSet::new()) {
+        for warning in decision.warnings(&self.store.root(), addr, taken_over, unproved) {
             self.reporter.warning(&self.effect.announced(&warning));
         }
     }
