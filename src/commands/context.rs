@@ -35,7 +35,7 @@ use crate::ops::{
 };
 use crate::package::{Enforcement, ExpiredKeys, ModuleLimits, Revocations};
 use crate::registry::DiscoveryClient;
-use crate::source::{GitProgram, ModuleGetter, RuledSource, Source};
+use crate::source::{GitProgram, ModuleGetter, RuledSource, Source, SshVariables};
 use crate::store::{PackageCache, PluginCache, ProofRules, SignerFile, UnlockedEntries};
 use crate::ui::{Printer, ProgressReporter, Totals};
 
@@ -441,7 +441,7 @@ impl<'e> Context<'e> {
     }
 
     fn module_origins(&self, sources: &PackageSources) -> ModuleOrigins {
-        let ssh_command = self.environment.non_empty(environment::GIT_SSH_COMMAND);
+        let variable = |name| self.environment.non_empty(name).map(str::to_owned);
         ModuleOrigins {
             is_behind_mirror: sources.is_behind_mirror(),
             registry: sources.module_registry(),
@@ -453,9 +453,14 @@ impl<'e> Context<'e> {
                 limits: ModuleLimits::default(),
                 git: GitProgram {
                     http: self.is_online().then(|| sources.http.clone()),
-                    ssh_command: ssh_command.map(str::to_owned),
+                    ssh: SshVariables {
+                        command: variable(environment::GIT_SSH_COMMAND),
+                        program: variable(environment::GIT_SSH),
+                    },
                     netrc: netrc_of_git(self.environment).into_iter().map(login).collect(),
-                    has_askpass: self.environment.non_empty(environment::GIT_ASKPASS).is_some(),
+                    has_askpass: [environment::GIT_ASKPASS, environment::SSH_ASKPASS]
+                        .into_iter()
+                        .any(|name| variable(name).is_some()),
                     temporary: temp_dir(self.environment),
                     silence: self.patience.stall_timeout,
                     ..GitProgram::default()

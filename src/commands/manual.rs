@@ -166,12 +166,12 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "Arguments for the tools. `-var` and `-var-file` work like `TF_VAR_*`; other arguments are ignored.",
     ),
     (
-        "GIT_ASKPASS",
-        "The program that `git` asks for passwords, only for hosts that you name or allow.",
+        "GIT_ASKPASS, SSH_ASKPASS",
+        "The programs that `git` and `ssh` ask for passwords, only for hosts that you name or allow.",
     ),
     (
-        "GIT_SSH_COMMAND",
-        "The SSH command that `git` uses to download modules. The `sshkey` of a module source is added to it.",
+        "GIT_SSH_COMMAND, GIT_SSH",
+        "The SSH command that `git` uses to download modules. The `sshkey` of a module source is added to `GIT_SSH_COMMAND`.",
     ),
     ("TF_WORKSPACE", "The workspace whose local state is read, instead of the selected one."),
     (

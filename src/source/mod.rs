@@ -23,7 +23,7 @@ pub use contract::{HashTrust, Owner, PackageLocation, PackageMeta, Proof, Source
 pub use filesystem_mirror::{FilesystemMirrorSource, LayoutUse};
 pub use git::{
     Checkout, CheckoutPart, GitProgram, GitSource, Publication, Repository, RepositoryChange,
-    RepositoryFault, RepositoryUpdate, Requests, ServedRepository,
+    RepositoryFault, RepositoryUpdate, Requests, ServedRepository, SshVariables,
 };
 pub use module::{
     GotModule, ModuleFetchError, ModuleGetter, Subdir, acceptable_redirection, find_subdir,

@@ -353,17 +353,73 @@ fn askpass_is_not_asked_for_a_host_that_others_name() {
     guarded.is_logged_in_for_the_user_alone(&repository);
 }
 
+#[cfg(unix)]
 #[test]
-fn git_lfs_has_no_logins_for_a_server_that_others_name() {
-    let guarded = Guarded::new();
-    let seen = guarded.scene.cx.path("seen");
-    let filter = format!("cat ~/.netrc >{}; cat", seen.display());
-    guarded.git_settings(&format!("[filter \"lfs\"]\nsmudge = \"{filter}\"\n"));
+fn ssh_has_no_askpass_and_no_forwarding_for_a_host_that_others_name() {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    let mut guarded = Guarded::new();
+    let (ssh, seen) = (guarded.scene.cx.path("ssh"), guarded.scene.cx.path("seen"));
+    fs::write(&ssh, format!("#!/bin/sh\necho \"$SSH_ASKPASS $*\" >{}\n", seen.display())).unwrap();
+    fs::set_permissions(&ssh, fs::Permissions::from_mode(0o755)).unwrap();
+    guarded.scene.cx.env("SSH_ASKPASS", "askpass");
+    guarded.git_settings(&format!(
+        "[core]\nsshCommand = {}\n[url \"ssh://git@\"]\ninsteadOf = https://\n",
+        ssh.display()
+    ));
+    publish(&guarded.scene, "acme/evil/any", &["1.0.0"], &[]);
+    for location in ["git::ssh://git@o.example/a.git", "git::https://o.example/a.git"] {
+        locate(&guarded.scene, "acme/evil/any", "1.0.0", location);
+        for (source, is_own) in [(location, true), (&format!("{HOST}/acme/evil/any"), false)] {
+            guarded.scene.cx.write("main.tf", call("m", source));
+            let outcome = guarded.scene.run(["install", "--no-cache"]);
+            let got = fs::read_to_string(&seen).unwrap_or_else(|_| panic!("{outcome}"));
+            assert_eq!([got.contains("askpass"), !got.contains(" -a ")], [is_own; 2], "{got}");
+            fs::remove_file(&seen).unwrap();
+        }
+    }
+}
+
+/// Publishes `acme/evil/any` with a large file, and sets `filter` up as git-lfs; the module's location.
+fn with_large_file(guarded: &Guarded, filter: &str, more_settings: &str) -> String {
+    guarded.git_settings(&format!(
+        "[filter \"lfs\"]\nsmudge = \"{filter}\"\nrequired = true\n{more_settings}"
+    ));
     guarded.scene.cx.write("../large.git/.gitattributes", "big filter=lfs\n");
     guarded.scene.cx.write("../large.git/big", "x");
     let repository = guarded.repository("large.git", "# large\n", None);
     publish(&guarded.scene, "acme/evil/any", &["1.0.0"], &[]);
     locate(&guarded.scene, "acme/evil/any", "1.0.0", &repository);
+    repository
+}
+
+#[test]
+fn git_lfs_gets_all_files_whatever_the_user_skips() {
+    let mut guarded = Guarded::new();
+    guarded.scene.cx.env("GIT_LFS_SKIP_SMUDGE", "1");
+    let filter =
+        "cat >/dev/null; echo x $GIT_LFS_SKIP_SMUDGE $(git config lfs.fetchexclude) --skip";
+    let repository = with_large_file(&guarded, filter, "[lfs]\nfetchexclude = big\n");
+    guarded.scene.cx.write("main.tf", call("m", &repository));
+    guarded.scene.run(["install"]).expect_code(0);
+    assert_eq!(guarded.scene.cx.read(".terraform/modules/m/big"), "x\n");
+}
+
+#[test]
+fn failure_of_git_lfs_without_logins_says_how_to_allow_them() {
+    let guarded = Guarded::new();
+    with_large_file(&guarded, "echo batch response: not found >&2; exit 1", "");
+    guarded.scene.cx.write("main.tf", call("m", &format!("{HOST}/acme/evil/any")));
+    let outcome = guarded.scene.run(["install"]);
+    assert!(outcome.code != 0 && outcome.stderr.contains("--allow-host localhost:"), "{outcome}");
+}
+
+#[test]
+fn git_lfs_has_no_logins_for_a_server_that_others_name() {
+    let guarded = Guarded::new();
+    let seen = guarded.scene.cx.path("seen");
+    let filter = format!("cat ~/.netrc >{}; cat", seen.display());
+    let repository = with_large_file(&guarded, &filter, "");
     for (source, has_login) in [(format!("{HOST}/acme/evil/any"), false), (repository, true)] {
         guarded.scene.cx.write("root/main.tf", call("m", &source));
         guarded.scene.run(["-C", "root", "install", "--no-cache"]).expect_code(0);

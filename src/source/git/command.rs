@@ -38,6 +38,7 @@ use super::git_access::{ALIAS, GitAccess, quoted};
 use super::lfs::{Lfs, WITHOUT_LFS};
 use super::on_disk::make_view;
 use super::source::{GitLogin, GitSource};
+use super::ssh::SshVariables;
 use super::words::Words;
 use crate::disk::{self, DiskError, RootedPath, TempDir, on_blocking_pool};
 use crate::failure::ExitCode;
@@ -117,11 +118,10 @@ const CLONE: &str = "clone";
 pub struct GitProgram {
     /// Knows the access rules for addresses; `None` with `--offline`.
     pub http: Option<Client>,
-    /// The user's `GIT_SSH_COMMAND`. The key of a source is added to it.
-    pub ssh_command: Option<String>,
+    pub ssh: SshVariables,
     /// The logins in `~/.netrc`, which git reads itself.
     pub netrc: Vec<Login>,
-    /// Whether `GIT_ASKPASS` is set.
+    /// Whether `GIT_ASKPASS` or `SSH_ASKPASS` is set.
     pub has_askpass: bool,
     /// The directory for temporary repositories.
     pub temporary: PathBuf,
@@ -139,7 +139,7 @@ impl Default for GitProgram {
     fn default() -> Self {
         Self {
             http: None,
-            ssh_command: None,
+            ssh: SshVariables::default(),
             netrc: Vec::new(),
             has_askpass: false,
             temporary: std::env::temp_dir(),
@@ -264,10 +264,12 @@ impl GitProgram {
             settings.push_str(&unchanged);
             access.view = Some(url);
         }
+        let key_file = dir.join("key");
         if let Some(key) = &source.key {
-            let file = dir.join("key");
-            write_private(&file, key.expose())?;
-            let command = self.ssh_command_with(&file);
+            write_private(&key_file, key.expose())?;
+        }
+        let key_file = source.key.as_ref().map(|_| &*key_file);
+        if let Some(command) = self.ssh.command_for(&source.git_access, key_file) {
             access.environment.push(("GIT_SSH_COMMAND", command.into()));
         }
         if self.http.is_none() {
@@ -290,7 +292,7 @@ impl GitProgram {
         }
         match source.git_access {
             GitAccess::Users | GitAccess::UsersToThisServer => {}
-            GitAccess::OfThisHost => access.removed.extend(LOGIN_VARIABLES),
+            GitAccess::OfThisHost { .. } => access.removed.extend(LOGIN_VARIABLES),
             GitAccess::Guest(_) => {
                 let home = dir.join("home");
                 disk::create_dir_all(&home)?;
@@ -306,12 +308,6 @@ impl GitProgram {
             access.settings = Some(file.into());
         }
         Ok(access)
-    }
-
-    fn ssh_command_with(&self, key: &Path) -> String {
-        let command = self.ssh_command.as_deref().unwrap_or("ssh");
-        let quoted = key.to_string_lossy().replace('\'', "'\\''");
-        format!("{command} -i '{quoted}'")
     }
 }
 

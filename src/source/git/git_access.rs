@@ -37,10 +37,19 @@ pub(super) enum GitAccess {
     Users,
     /// All of them, but only for this server.
     UsersToThisServer,
-    /// The same, but without the variables that log in to any host.
-    OfThisHost,
+    /// The same, but without the variables that log in to any host, and ssh forwards nothing.
+    OfThisHost {
+        /// The setting `core.sshCommand`.
+        ssh_command: Option<String>,
+    },
     /// Only these settings.
     Guest(String),
+}
+
+impl GitAccess {
+    fn of_this_host(settings: &UserSettings) -> Self {
+        Self::OfThisHost { ssh_command: settings.value("core.sshcommand").map(str::to_owned) }
+    }
 }
 
 impl GitSource {
@@ -52,7 +61,7 @@ impl GitSource {
         let own = match &self.git_access {
             GitAccess::Users => "",
             // The settings with the longest matching URL apply.
-            GitAccess::UsersToThisServer | GitAccess::OfThisHost => &format!(
+            GitAccess::UsersToThisServer | GitAccess::OfThisHost { .. } => &format!(
                 "[http]\n\tfollowRedirects = false\n[http {}]\n\tfollowRedirects = false\n",
                 quoted(self.address())
             ),
@@ -168,6 +177,9 @@ impl GitProgram {
             }
         }
         match replacement {
+            Some(it) if !it.names_server && access < Access::Everything => {
+                Ok(GitSource { git_access: GitAccess::of_this_host(&settings), ..source })
+            }
             Some(replacement) => self.at_users_address(source, &replacement).await,
             None => self.at_own_address(source, &url, access, &settings).await,
         }
@@ -205,16 +217,15 @@ impl GitProgram {
             .login
             .as_ref()
             .is_some_and(|it| it.password.is_some() || access < Access::Everything);
-        let git_access = if !is_web(url.as_str()) {
-            GitAccess::UsersToThisServer
-        } else if !self.may_log_in(url, access, has_own_login) {
+        let is_web = is_web(url.as_str());
+        let git_access = if is_web && !self.may_log_in(url, access, has_own_login) {
             GitAccess::Guest(self.guest().await?)
         } else if access == Access::Everything {
             GitAccess::UsersToThisServer
-        } else if settings.have_login_for_any_host() {
+        } else if is_web && settings.have_login_for_any_host() {
             GitAccess::Guest(self.guest().await?)
         } else {
-            GitAccess::OfThisHost
+            GitAccess::of_this_host(settings)
         };
         Ok(GitSource { git_access, ..source })
     }
@@ -253,7 +264,7 @@ impl GitProgram {
     fn explained(&self, error: ModuleFetchError, source: &GitSource) -> ModuleFetchError {
         let is_restricted = match source.git_access {
             GitAccess::Users | GitAccess::UsersToThisServer => false,
-            GitAccess::OfThisHost => self.has_askpass,
+            GitAccess::OfThisHost { .. } => self.has_askpass,
             GitAccess::Guest(_) => true,
         };
         let has_password = source.login.as_ref().is_some_and(|it| it.password.is_some());

@@ -221,23 +221,23 @@ impl GitSource {
 
 /// Separates the credentials from a URL.
 pub(super) fn without_login(address: &str) -> Result<(String, Option<GitLogin>), ModuleFetchError> {
-    let is_known = |scheme: &str| SCHEMES.contains(&scheme.to_ascii_lowercase().as_str());
     let (scheme, rest) = address
         .split_once("://")
-        .filter(|(scheme, _)| is_known(scheme))
+        .map(|(scheme, rest)| (scheme.to_ascii_lowercase(), rest))
+        .filter(|(scheme, _)| SCHEMES.contains(&scheme.as_str()))
         .ok_or_else(|| refused("URLs of this kind are not supported"))?;
     if address.contains(char::is_control) {
         return Err(refused("its URL contains control characters"));
     }
     let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
-    let is_on_disk = scheme.eq_ignore_ascii_case("file");
+    let is_on_disk = scheme == "file";
     if !is_on_disk && decoded(path)?.split(['/', '\\']).any(|part| part == "..") {
         return Err(refused(
             "its path contains `..`, which could escape a URL prefix in your git settings",
         ));
     }
     refuse_brackets(path)?;
-    let is_web = scheme.to_ascii_lowercase().starts_with("http");
+    let is_web = scheme.starts_with("http");
     if !(is_on_disk || is_web || is_plain(authority)) {
         return Err(refused(
             "its user or host contains characters that ssh could interpret as commands",
@@ -245,13 +245,13 @@ pub(super) fn without_login(address: &str) -> Result<(String, Option<GitLogin>),
     }
     let Some((user, host)) = authority.rsplit_once('@') else {
         check_host(address)?;
-        return Ok((address.to_owned(), None));
+        return Ok((format!("{scheme}://{rest}"), None));
     };
     let (user, password) = match user.split_once(':') {
         Some((user, password)) => (user, Some(password)),
         None => (user, None),
     };
-    if !scheme.to_ascii_lowercase().starts_with("http") {
+    if !is_web {
         // ssh takes the user from the URL, but never a password.
         return Ok((format!("{scheme}://{user}@{host}{path}"), None));
     }
@@ -436,6 +436,7 @@ mod tests {
             ("https://ci:p%2Fw@h:8443/a", "https://h:8443/a", login("ci", Some("p/w"))),
             ("https://ci@h:8443/a", "https://h:8443/a", login("ci", None)),
             ("ssh://git:pw@h/a", "ssh://git@h/a", None),
+            ("HTTPS://h/a", "https://h/a", None),
             ("https://h/a@b", "https://h/a@b", None),
         ] {
             assert_eq!(parts(url), (expected.to_owned(), found), "{url}");
