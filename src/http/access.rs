@@ -130,6 +130,17 @@ impl AccessRules {
         self.access(by, url).min(most)
     }
 
+    /// What a request may use if another server gets the answer, as with the token server of an OCI
+    /// registry. `receiver` is what requests to that server may use.
+    pub fn access_on_behalf_of(&self, receiver: Access, url: &Url) -> Access {
+        match (receiver == Access::Everything, self.allows(url)) {
+            (true, true) => Access::Everything,
+            (true, false) => self.access(SpecifiedBy::Others, url).min(Access::Network),
+            (false, true) => Access::Network,
+            (false, false) => Access::Public,
+        }
+    }
+
     /// Whether to send the registry at `url` its token.
     pub fn allows_token(&self, url: &Url) -> bool {
         self.purpose != Purpose::Mended || self.allows(url)
@@ -253,6 +264,21 @@ mod tests {
         }
         let access = rules(Purpose::Published).access_to_bucket(SpecifiedBy::Others, &server);
         assert_eq!(access, Access::Network);
+    }
+
+    #[test]
+    fn a_server_cannot_have_the_certificate_shown_to_another_one_on_its_behalf() {
+        use Access::{Everything, HostLogin, Network, Public};
+        let rules = AccessRules::new(Purpose::Own, ["allowed.corp".to_owned()]);
+        rules.note_own(&"https://own.corp".parse().unwrap());
+        for (url, for_users, for_others) in [
+            ("https://own.corp", Network, Public),
+            ("https://a.corp", Network, Public),
+            ("https://allowed.corp", Everything, Network),
+        ] {
+            let access = |receiver| rules.access_on_behalf_of(receiver, &url.parse().unwrap());
+            assert_eq!([access(Everything), access(HostLogin)], [for_users, for_others], "{url}");
+        }
     }
 
     #[test]

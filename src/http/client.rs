@@ -29,6 +29,8 @@ pub struct Client {
     inner: Arc<Inner>,
     /// Who chose the URLs of the requests.
     by: SpecifiedBy,
+    /// The server that gets what the requests return.
+    receiver: Option<Arc<Url>>,
 }
 
 #[derive(Debug)]
@@ -139,13 +141,19 @@ impl Client {
             let way = Way { access: Access::Everything, is_direct: true };
             inner.documents.client(way, &inner.options)?;
         }
-        Ok(Self { inner: Arc::new(inner), by: SpecifiedBy::User })
+        Ok(Self { inner: Arc::new(inner), by: SpecifiedBy::User, receiver: None })
     }
 
     /// The same client for URLs chosen by `by`.
     #[must_use]
     pub fn specified_by(&self, by: SpecifiedBy) -> Self {
-        Self { inner: Arc::clone(&self.inner), by }
+        Self { by, ..self.clone() }
+    }
+
+    /// The same client for URLs that the server at `receiver` names, and whose answers it gets.
+    #[must_use]
+    pub fn on_behalf_of(&self, receiver: Url) -> Self {
+        Self { receiver: Some(Arc::new(receiver)), ..self.clone() }
     }
 
     /// Who chose the URLs of the requests.
@@ -165,7 +173,11 @@ impl Client {
         url: &Url,
         by: SpecifiedBy,
     ) -> Result<(Access, Vec<IpAddr>), HttpError> {
-        let access = self.rules().access(by, url);
+        let rules = self.rules();
+        let access = match self.receiver.as_deref().filter(|it| !realm::is_same(it, url)) {
+            Some(receiver) => rules.access_on_behalf_of(rules.access(self.by, receiver), url),
+            None => rules.access(by, url),
+        };
         if access != Access::Public {
             return Ok((access, Vec::new()));
         }
@@ -282,7 +294,7 @@ mod tests {
         inner.proxies = Some(Matcher::builder().all("http://proxy.example:1").build());
         let inner = Arc::new(inner);
         let by = SpecifiedBy::User;
-        let client = Client { inner, by };
+        let client = Client { inner, by, receiver: None };
         for (text, is_direct) in [
             ("http://localhost:8080/", true),
             ("https://127.0.0.1/", true),

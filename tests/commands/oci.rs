@@ -9,7 +9,8 @@ use super::module_scene::{call, file};
 use super::scene::{HOST, LINUX, Scene};
 use crate::support::archive::{zh, zip};
 use crate::support::oci::{OciAuth, TestOci};
-use crate::support::{Outcome, ProviderSpec};
+use crate::support::server::Transport;
+use crate::support::{Outcome, ProviderSpec, Reply, TestServer};
 
 const DARWIN: &str = "darwin_arm64";
 
@@ -182,6 +183,56 @@ fn logins_come_from_docker_and_go_to_the_registry() {
         mirror(&scene, &url, &[]).expect_code(0);
         scene.run(["verify", "--mirror", &url]).expect_code(0);
     }
+}
+
+/// Makes the registry send clients to the token server `realm`, and repeat the password afterwards.
+fn lead_to_token_server(oci: &TestOci, realm: &str) {
+    let challenge = format!("Bearer realm=\"{realm}\",service=\"test\"");
+    oci.server.guard(move |request| {
+        Some(if request.path() == "/token" {
+            Reply::json(&json!({ "token": "key" }))
+        } else if request.header("authorization").is_some() {
+            let error = json!({ "code": "DENIED", "message": "you sent secret before" });
+            Reply::json(&json!({ "errors": [error] })).with_status(400)
+        } else {
+            Reply::status(401).header("WWW-Authenticate", &challenge)
+        })
+    });
+}
+
+#[test]
+fn password_goes_to_no_token_server_without_tls() {
+    let (scene, oci) = scene(["1.0.0"]);
+    let plain = TestServer::builder().transport(Transport::Plain).start();
+    log_in(&scene, &oci);
+    lead_to_token_server(&oci, &plain.url("/token"));
+    let outcome = scene.run(["verify", "--mirror", &oci.url("m")]).expect_code(4);
+    assert!(outcome.stderr.contains("does not have an https address"), "{outcome}");
+    assert_eq!(plain.connections(), 0);
+}
+
+#[test]
+fn registry_of_others_gets_no_token_from_the_inner_network() {
+    let (scene, oci) = scene(["1.0.0"]);
+    let inner = TestServer::empty();
+    lead_to_token_server(&oci, &inner.url("/token"));
+    let source = oci.url("net");
+    inner.route("/outer.zip", Reply::body(zip(&[file("main.tf", &call("inner", &source))])));
+    for (source, is_asked) in [(inner.url("/outer.zip"), false), (source, true)] {
+        scene.cx.write("main.tf", call("m", &source));
+        let outcome = scene.run(["--tool", "tofu", "install"]);
+        assert_eq!(!inner.requests_for("/token").is_empty(), is_asked, "{outcome}");
+        assert_eq!(outcome.stderr.contains("--allow-host"), !is_asked, "{outcome}");
+    }
+}
+
+#[test]
+fn password_that_the_token_server_got_is_masked_in_errors_of_the_registry() {
+    let (scene, oci) = scene(["1.0.0"]);
+    log_in(&scene, &oci);
+    lead_to_token_server(&oci, &oci.server.url("/token"));
+    let outcome = scene.run(["verify", "--mirror", &oci.url("m")]);
+    assert!(outcome.stderr.contains("you sent *** before"), "{outcome}");
 }
 
 #[test]

@@ -405,10 +405,7 @@ impl OciRegistry {
             let url = url_of(repository, "");
             return Err(OciError::UnsafeTokenServer { url: RedactedUrl::of(&url) });
         };
-        // The registry has chosen the address of its token server.
-        let is_home = is_same_realm(&url_of(repository, ""), &url);
-        let by = if is_home { self.http.by() } else { SpecifiedBy::Others };
-        let http = self.http.specified_by(by);
+        let http = self.http.on_behalf_of(url_of(repository, ""));
         let scope = scope.unwrap_or_else(|| format!("repository:{}:pull", repository.name()));
         let service = service.unwrap_or_default();
         let answer = if let Some(OciLogin::Token { refresh: Some(refresh), .. }) = &login {

@@ -43,7 +43,7 @@ pub enum OciError {
     Mismatch { url: RedactedUrl },
     #[error("the manifests of `{repository}` need too much memory")]
     TooLarge { repository: OciRepository },
-    #[error("`{url}` is not an address that may get a login")]
+    #[error("the token server of `{url}` does not have an https address")]
     UnsafeTokenServer { url: RedactedUrl },
 }
 
@@ -110,7 +110,7 @@ impl Failure for OciError {
             Self::Mismatch { .. } => ExitCode::Verification
                 .hint("the registry's copy is damaged or exchanged: delete its tag, let the registry collect its garbage, and run `provender mirror` again"),
             Self::UnsafeTokenServer { .. } => ExitCode::Authentication
-                .hint("the token server of a registry needs an https address"),
+                .hint("logins are only sent over TLS; ask the operator of the registry to change its `realm`"),
         }
     }
 }
