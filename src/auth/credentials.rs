@@ -100,10 +100,17 @@ impl Credentials {
             log::warn!("not using a token for `{host}`: {error}");
             None
         });
-        if let Some(reason) = self.unread(host).filter(|_| found.is_none()) {
-            log::warn!("{reason}");
+        if found.is_none() {
+            self.warn_of_unread(host);
         }
         found
+    }
+
+    /// Warns if a stored token for this host is not used.
+    pub fn warn_of_unread(&self, host: &Hostname) {
+        if let Some(reason) = self.unread(host) {
+            log::warn!("{reason}");
+        }
     }
 
     /// Why a stored token for this host is not used, if there is one.

@@ -3,7 +3,7 @@
 use clap::Args;
 
 use crate::address::Hostname;
-use crate::commands::auth_parts::AuthParts;
+use crate::commands::auth_parts::{AuthParts, CredentialsPlaces};
 use crate::commands::context::Context;
 use crate::commands::error::CommandError;
 use crate::commands::login::parse_host;
@@ -26,7 +26,10 @@ impl LogoutArgs {
         let parts = AuthParts::of(context)?;
         let dialog = TerminalDialog::new(context.printer.clone());
         let login = parts.login_parts(context);
-        let outcome = log_out(&self.host, &login, parts.helper(), &dialog).await?;
+        let reread = || {
+            CredentialsPlaces::of(context).credentials(context.environment, &context.cli_config())
+        };
+        let outcome = log_out(&self.host, &login, parts.helper(), &dialog, reread).await?;
         if context.printer.is_json() {
             let rows = vec![CredentialsRow::of_logout(&outcome)];
             let report = JsonReport::of_credentials("logout", rows);

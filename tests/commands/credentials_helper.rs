@@ -55,8 +55,7 @@ fn login_and_logout_go_through_the_helper() {
     let calls = fs::read_to_string(plugins(&scene).join("calls")).unwrap();
     let calls: Vec<&str> = calls.lines().collect();
     // Whether it answers is found out before the login; then one run asks once, however many requests it makes.
-    let expected =
-        [&["get", "store"][..], &["get"], &["get"], &["get", "forget", "get", "get", "get"]];
+    let expected = [&["get", "store"][..], &["get"], &["get"], &["get", "forget"], &["get"; 4]];
     let expected = expected.concat();
     let expected: Vec<_> = expected.iter().map(|verb| format!("--x {verb} {host}")).collect();
     assert_eq!(calls, expected);
@@ -71,6 +70,36 @@ fn logout_reports_a_token_of_the_helper_that_the_file_has_hidden() {
     fs::write(plugins(&scene).join(format!("token.{host}")), r#"{"token": "other"}"#).unwrap();
     let outcome = scene.run(["logout", &host]).expect_code(0);
     assert!(outcome.stdout.contains("helper `foo` still provides a token"), "{outcome}");
+}
+
+#[test]
+fn logout_reports_a_block_that_the_file_has_hidden() {
+    let scene = LoginScene::new();
+    scene.log_in();
+    let block = format!("credentials \"{}\" {{\ntoken = \"other\"\n}}\n", scene.host());
+    fs::write(scene.cx.home().join(".terraformrc"), block).unwrap();
+    let outcome = scene.run(["logout", &scene.host()]).expect_code(0);
+    assert!(outcome.stdout.contains("still provides a token"), "{outcome}");
+}
+
+#[test]
+fn token_is_asked_of_a_failing_helper_once() {
+    let scene = LoginScene::new();
+    let calls = scene.cx.path("calls");
+    install(&scene, &format!("#!/bin/sh\necho \"$*\" >>{}\nexit 1\n", calls.display()));
+    assert_ne!(scene.run(["auth", "token", &scene.host()]).code, 0);
+    assert_eq!(fs::read_to_string(calls).unwrap().lines().count(), 1);
+}
+
+#[test]
+fn logout_reports_the_token_behind_a_link() {
+    let scene = LoginScene::new();
+    scene.log_in();
+    let target = scene.cx.path("elsewhere.json");
+    fs::rename(scene.file(), &target).unwrap();
+    symlink(target, scene.file()).unwrap();
+    let outcome = scene.run(["logout", &scene.host()]).expect_code(0);
+    assert!(outcome.stderr.contains("its old target still has the token"), "{outcome}");
 }
 
 #[test]

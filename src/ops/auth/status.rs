@@ -59,7 +59,7 @@ async fn of_host(host: Hostname, credentials: &Credentials) -> HostStatus {
 }
 
 pub async fn auth_token(host: &Hostname, credentials: &Credentials) -> Result<Secret, LoginError> {
-    if let Some(found) = credentials.for_host(host).await {
+    if let Some(found) = credentials.configured(host) {
         return Ok(found.token);
     }
     if let Some(source) = credentials.without_token(host) {
@@ -67,7 +67,10 @@ pub async fn auth_token(host: &Hostname, credentials: &Credentials) -> Result<Se
         let hint = "fix the token there; it must be text without control characters";
         return Err(error.hint(hint).into());
     }
-    credentials.from_helper(host).await.map_err(StorageError::from)?;
+    if let Some(found) = credentials.from_helper(host).await.map_err(StorageError::from)? {
+        return Ok(found.token);
+    }
+    credentials.warn_of_unread(host);
     let error = ExitCode::Authentication.error(format!("there is no token for `{host}`"));
     Err(error.hint(format!("log in with `provender login {host}`")).hint(by_hand(host)).into())
 }
