@@ -130,11 +130,8 @@ impl RootedPath {
     pub fn refuse_foreign_ways(&self) -> Result<(), DiskError> {
         let way = Way::of(&self.root).map_err(DiskError::on("access", &self.root))?;
         let is_open = |dir: &Path| {
-            let is_open = |it| {
-                system::is_open_to_others(&it, StickyBit::Suffices)
-                    || system::is_open_by_list(dir, &it)
-            };
-            dir.metadata().map_or(true, is_open)
+            dir.metadata()
+                .map_or(true, |it| system::is_open_to_others(dir, &it, StickyBit::Suffices))
         };
         let is_foreign_link = |path: &Path| {
             path.symlink_metadata().is_ok_and(|it| it.is_symlink() && system::is_anothers(&it))

@@ -110,19 +110,19 @@ pub fn wait_for_clock() {
 /// Fails if a directory contains anything except directories and regular files, or anything that
 /// others could change: files with hard links elsewhere, and files or directories of another user.
 pub fn refuse_foreign_below(dir: &Path) -> Result<(), DiskError> {
-    let refuse = |metadata: &Metadata| {
+    let refuse = |path: &Path, metadata: &Metadata| {
         if !metadata.is_dir() && !metadata.is_file() {
             return Err(not_regular());
         }
-        let is_open = system::is_open_to_others(metadata, StickyBit::Ignored);
+        let is_open = system::is_open_to_others(path, metadata, StickyBit::Ignored);
         if is_open || system::is_anothers(metadata) || system::has_other_names(metadata) {
             return Err(io::Error::other("others could change it"));
         }
         Ok(())
     };
-    let look = || refuse(&fs::symlink_metadata(dir)?);
+    let look = || refuse(dir, &fs::symlink_metadata(dir)?);
     look().map_err(DiskError::on("access", dir))?;
-    visit(dir, &mut |_, metadata| refuse(metadata))
+    visit(dir, &mut |name, metadata| refuse(&dir.join(name), metadata))
 }
 
 /// Dates all files below `dir` back by a few seconds and returns their stamps. Any later write then
@@ -183,6 +183,26 @@ fn not_regular() -> io::Error {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn file_that_an_access_list_opens_is_foreign() {
+        use rustix::fs::{XattrFlags, setxattr};
+
+        let root = tempfile::tempdir().unwrap();
+        system::close_dir(root.path()).unwrap();
+        let path = root.path().join("file");
+        fs::write(&path, "").unwrap();
+        refuse_foreign_below(root.path()).unwrap();
+        // The version, then the rights of the owner, user 2002, the group, the mask and others.
+        let mut list = 2_u32.to_le_bytes().to_vec();
+        for (kind, rights) in [(1, 6), (2, 6), (4, 4), (16, 6), (32, 4)] {
+            list.extend([kind, 0, rights, 0].into_iter().chain(2002_u32.to_le_bytes()));
+        }
+        // Not every file system has such lists.
+        let is_set = setxattr(&path, "system.posix_acl_access", &list, XattrFlags::empty()).is_ok();
+        assert_eq!(refuse_foreign_below(root.path()).is_err(), is_set);
+    }
 
     #[test]
     fn every_kind_of_change_shows() {

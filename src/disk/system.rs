@@ -306,33 +306,37 @@ pub(super) fn close_file(_file: &std::fs::File) -> io::Result<()> {
     Ok(())
 }
 
-/// Whether the mode lets other users write. A group with the owner's number is the owner's alone, as many
+/// Whether the mode or an access control list lets other users write. A group with the owner's number is the owner's alone, as many
 /// systems set it up.
 #[cfg(unix)]
-pub(super) fn is_open_to_others(found: &std::fs::Metadata, sticky: StickyBit) -> bool {
+pub(super) fn is_open_to_others(path: &Path, found: &std::fs::Metadata, sticky: StickyBit) -> bool {
     use std::os::unix::fs::MetadataExt;
 
     let others_write = if found.gid() == found.uid() { 0o002 } else { 0o022 };
     let is_guarded = sticky == StickyBit::Suffices && found.mode() & 0o1000 != 0;
-    found.mode() & others_write != 0 && !is_guarded
+    (found.mode() & others_write != 0 && !is_guarded) || is_open_by_list(path, found)
 }
 
 /// Files in a user's profile inherit private access lists.
 #[cfg(not(unix))]
-pub(super) fn is_open_to_others(_found: &std::fs::Metadata, _sticky: StickyBit) -> bool {
+pub(super) fn is_open_to_others(
+    _path: &Path,
+    _found: &std::fs::Metadata,
+    _sticky: StickyBit,
+) -> bool {
     false
 }
 
 /// Whether an access control list may let others write. A directory inherits one from its parent.
 #[cfg(target_os = "linux")]
-pub(super) fn is_open_by_list(path: &Path, found: &std::fs::Metadata) -> bool {
+fn is_open_by_list(path: &Path, found: &std::fs::Metadata) -> bool {
     // With a list, the group's bits are the most that it allows.
     identity(found).mode & 0o020 != 0
         && rustix::fs::getxattr(path, "system.posix_acl_access", &mut [0_u8; 0]).is_ok()
 }
 
-#[cfg(not(target_os = "linux"))]
-pub(super) fn is_open_by_list(_path: &Path, _found: &std::fs::Metadata) -> bool {
+#[cfg(all(unix, not(target_os = "linux")))]
+fn is_open_by_list(_path: &Path, _found: &std::fs::Metadata) -> bool {
     false
 }
 
