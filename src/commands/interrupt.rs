@@ -10,6 +10,7 @@ use tokio::sync::oneshot;
 use crate::disk::stop_waiting;
 use crate::failure::ExitCode;
 use crate::process::end_all;
+use crate::ui::restore_terminal;
 
 /// How long blocking work may continue after an interruption to remove its temporary files. Any
 /// leftovers are harmless.
@@ -36,6 +37,7 @@ impl Interruption {
             runtime.block_on(async {
                 signal().await;
                 stop_waiting();
+                restore_terminal();
                 // The program may have ended in the meantime.
                 let _ended = sender.send(());
                 tokio::select! {
@@ -76,14 +78,15 @@ fn exit_now() {
 #[cfg(unix)]
 async fn signal() {
     use tokio::signal::unix::{SignalKind, signal};
-    let streams = (signal(SignalKind::terminate()), signal(SignalKind::hangup()));
-    let (Ok(mut terminate), Ok(mut hang_up)) = streams else {
+    let streams = [SignalKind::terminate(), SignalKind::hangup(), SignalKind::quit()].map(signal);
+    let [Ok(mut terminate), Ok(mut hang_up), Ok(mut quit)] = streams else {
         log::debug!("cannot wait for signals");
         return std::future::pending().await;
     };
     tokio::select! {
         _ = terminate.recv() => {}
         _ = hang_up.recv() => {}
+        _ = quit.recv() => {}
         result = tokio::signal::ctrl_c() => ignore_unavailable(result).await,
     }
 }

@@ -8,7 +8,7 @@ use url::Url;
 
 use crate::ops::LoginDialog;
 use crate::secret::Secret;
-use crate::ui::Printer;
+use crate::ui::{Printer, hidden_prompt};
 
 /// Far longer than any real answer.
 const LINE_CAP: u64 = 64 << 10;
@@ -54,7 +54,7 @@ impl LoginDialog for TerminalDialog {
             let line = read_line(&mut io::stdin().lock())?;
             return line.map(Secret::new).ok_or_else(|| io::ErrorKind::UnexpectedEof.into());
         }
-        rpassword::prompt_password(question).map(Secret::new)
+        hidden_prompt::ask(question)
     }
 
     fn lines(&self) -> mpsc::Receiver<Secret> {

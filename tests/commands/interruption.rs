@@ -55,6 +55,17 @@ hint: finished work is kept; run the command again to continue
 }
 
 #[test]
+fn other_signals_that_ask_to_stop_interrupt_too() {
+    let (scene, archive) = stalling();
+    for (before, signal) in ["TERM", "HUP", "QUIT"].into_iter().enumerate() {
+        let running = scene.start_mirror([NET]);
+        scene.registry.wait_for(&archive, before + 1);
+        running.send(signal);
+        running.wait().expect_code(130);
+    }
+}
+
+#[test]
 fn interrupted_install_leaves_no_lock_file() {
     let (scene, archive) = stalling();
     scene.root([("acme/net", ""), ("acme/dns", "")]);

@@ -1,0 +1,46 @@
+//! Reads a secret from the terminal without echo, and turns the echo on again after an interruption.
+
+use std::io;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use crate::secret::Secret;
+
+type Restore = Box<dyn FnOnce() + Send>;
+
+/// Set while a prompt is open.
+static RESTORE: Mutex<Option<Restore>> = Mutex::new(None);
+
+pub(super) fn ask(question: &str) -> io::Result<Secret> {
+    *restore() = saved_settings();
+    let answer = rpassword::prompt_password(question);
+    restore_terminal();
+    answer.map(Secret::new)
+}
+
+/// Undoes what an open prompt has changed in the terminal's settings.
+pub fn restore_terminal() {
+    if let Some(restore) = restore().take() {
+        restore();
+    }
+}
+
+fn restore() -> MutexGuard<'static, Option<Restore>> {
+    RESTORE.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(unix)]
+fn saved_settings() -> Option<Restore> {
+    use rustix::termios::{OptionalActions, tcgetattr, tcsetattr};
+
+    let settings = tcgetattr(io::stdin()).ok()?;
+    Some(Box::new(move || {
+        // The terminal may be gone, and then nothing can be printed either.
+        let _restored = tcsetattr(io::stdin(), OptionalActions::Now, &settings);
+    }))
+}
+
+/// Shells on this system set the console up again themselves.
+#[cfg(not(unix))]
+fn saved_settings() -> Option<Restore> {
+    None
+}
