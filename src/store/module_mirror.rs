@@ -276,11 +276,11 @@ impl ModuleMirror {
         Ok(())
     }
 
-    /// Removes the directory of a host whose archive could not be fetched, unless it is used.
-    pub fn remove_empty_dir(&self, place: &PackagePlace) {
-        let root = self.tree.directory();
-        let dir = root.map(|root| root.join(self.archives_of(place)));
-        if let Some(dir) = dir.filter(RootedPath::exists_without_links) {
+    /// Removes the directories above a package that could not be fetched, unless they are used.
+    pub fn remove_empty_dirs(&self, package: &Path) {
+        let Some(root) = self.tree.directory() else { return };
+        let dirs = package.ancestors().skip(1).filter(|dir| dir.components().count() > 1);
+        for dir in dirs.map(|dir| root.join(dir)).filter(RootedPath::exists_without_links) {
             // Another package may have arrived in the meantime.
             let _ = fs::remove_dir(dir);
         }

@@ -308,7 +308,7 @@ fn module_without_a_digest_is_not_taken() {
     let evidence = only(&scene.cx.work().join("disk/modules"), "evidence.json");
     change(&evidence, |it| drop(it.as_object_mut().unwrap().remove("sha256")));
     bring(&scene, &[]).expect_code(10);
-    assert!(!scene.cx.work().join("far/modules").join(app()).join("versions").exists());
+    assert!(!scene.cx.work().join("far/modules").join(app()).exists());
 }
 
 #[cfg(target_os = "linux")]

@@ -176,3 +176,32 @@ fn interrupt_ends_a_command_whose_output_nobody_reads() {
     assert_eq!(child.wait().unwrap().code(), Some(130));
     drop(answer);
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn interrupted_prompt_for_a_token_turns_the_echo_on_again() {
+    use rustix::pty::{OpenptFlags, ioctl_tiocgptpeer, openpt, unlockpt};
+    use rustix::termios::{LocalModes, tcgetattr};
+
+    let scene = Scene::usual();
+    let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
+    let screen = openpt(flags).unwrap();
+    unlockpt(&screen).unwrap();
+    let terminal = ioctl_tiocgptpeer(&screen, flags).unwrap();
+    let has_echo = || tcgetattr(&terminal).unwrap().local_modes.contains(LocalModes::ECHO);
+    let login = scene.cx.command(["login", "example.test", "--token-stdin"]);
+    // `setsid` makes it the terminal of the program.
+    let mut command = Command::new("setsid");
+    command.arg("--ctty").arg(login.get_program()).args(login.get_args()).env_clear();
+    command.envs(login.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    command.current_dir(scene.cx.work()).stdin(terminal.try_clone().unwrap());
+    let mut child = command.stderr(std::process::Stdio::null()).spawn().unwrap();
+    while has_echo() {
+        assert_eq!(child.try_wait().unwrap(), None);
+        std::thread::yield_now();
+    }
+    let sent = Command::new("kill").args(["-TERM", &child.id().to_string()]).status();
+    assert!(sent.unwrap().success());
+    assert_eq!(child.wait().unwrap().code(), Some(130));
+    assert!(has_echo());
+}

@@ -319,9 +319,19 @@ impl Import<'_> {
         Ok(Action::Mirrored)
     }
 
-    /// Copies the archive of a package beside its new place. It has to match its evidence, and is
-    /// unpacked once.
+    /// Copies the archive of a package beside its new place.
     async fn copied(
+        &self,
+        from: &Path,
+        to: &Path,
+        evidence: &ModuleEvidence,
+    ) -> Result<TempFile, ModuleMirrorError> {
+        let copied = self.checked_copy(from, to, evidence).await;
+        copied.inspect_err(|_| self.packages.store.remove_empty_dirs(to))
+    }
+
+    /// The copy has to match its evidence, and is unpacked once.
+    async fn checked_copy(
         &self,
         from: &Path,
         to: &Path,

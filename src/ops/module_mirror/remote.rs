@@ -205,7 +205,7 @@ impl Packages<'_> {
         let fetched = self.fetch_archive(module, &place, asked, &dir, expected);
         let fetched = fetched.await;
         if fetched.is_err() {
-            self.store.remove_empty_dir(&place);
+            self.store.remove_empty_dirs(&self.store.archive(&place));
         }
         fetched.map(|identity| whole(dir.into(), action, Some(identity)))
     }
