@@ -25,31 +25,31 @@ pub(super) struct Detected {
 
 type Answer = Result<Option<Detected>, ModuleSourceError>;
 
-/// Finds the full form of `source`, from which `subdir` was split off. Returns `None` if it is not a
+/// Finds the full form of `source`, which has no subdirectory. Returns `None` if it is not a
 /// shorthand.
-pub(super) fn detect(source: &str, subdir: &str, tool: Tool) -> Answer {
+pub(super) fn detect(source: &str, tool: Tool) -> Answer {
+    let unusual = || ModuleSourceError::UnusualShorthand(source.to_owned());
     let detectors = [github, scp, bitbucket, gcs, s3];
-    for detector in detectors {
-        if let Some(detected) = detector(source, tool)? {
-            let unusual = || ModuleSourceError::UnusualShorthand(source.to_owned());
-            return is_plain(source, &detected.url, subdir)
-                .then_some(Some(detected))
-                .ok_or_else(unusual);
-        }
+    let detected = detectors.iter().find_map(|it| it(source, tool).transpose()).transpose()?;
+    if detected.as_ref().is_some_and(|it| !is_plain(source, &it.url)) {
+        return Err(unusual());
     }
-    Ok(absolute_path(source))
+    match detected.or_else(|| absolute_path(source)) {
+        // This hides a subdirectory until the source is expanded.
+        Some(_) if split_query(source).0.contains("://") => Err(unusual()),
+        detected => Ok(detected),
+    }
 }
 
-/// Whether the tools expand `source` to `url` as well, and leave `subdir` as it is.
-fn is_plain(source: &str, url: &str, subdir: &str) -> bool {
-    let needs_no_escapes = |text: &str| go_url::escape_path(text.as_bytes()) == text;
+/// Whether the tools expand `source` to `url` as well. They escape a URL again if it has a subdirectory.
+fn is_plain(source: &str, url: &str) -> bool {
     let (address, query) = split_query(url);
-    let subdir = if address.contains('%') { subdir } else { &subdir.replace('*', "") };
+    let has_subdir = address.matches("//").count() > 1;
+    let address = if has_subdir { address } else { &address.replace('%', "") };
     !source.contains(|c: char| c == '#' || c.is_control())
         && !split_query(source).0.contains('%')
         && query != "?"
-        && needs_no_escapes(&address.replace('%', ""))
-        && needs_no_escapes(subdir)
+        && go_url::escape_path(address.as_bytes()) == address
 }
 
 fn full(getter: Option<&'static str>, url: String) -> Detected {

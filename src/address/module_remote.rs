@@ -26,7 +26,7 @@ impl RemoteModule {
         if given.subdir.starts_with("../") {
             return Err(ModuleSourceError::SubdirOutside(text.to_owned()));
         }
-        let detected = full_form(&given, tool)?;
+        let detected = full_form(&given.package, tool)?;
         let Split { package, subdir } = module_subdir::split(&detected);
         let subdir = match (subdir.as_str(), given.subdir.as_str()) {
             (found, "") => found.to_owned(),
@@ -159,12 +159,12 @@ fn split_forced(text: &str) -> (Option<&str>, &str) {
 }
 
 /// The package with a scheme: as written if it has one, otherwise the full form of its shorthand.
-fn full_form(Split { package, subdir }: &Split, tool: Tool) -> Result<String, ModuleSourceError> {
+fn full_form(package: &str, tool: Tool) -> Result<String, ModuleSourceError> {
     let (forced, rest) = split_forced(package);
     if go_url::scheme(rest).is_some() {
         return Ok(package.to_owned());
     }
-    let Some(detected) = module_detect::detect(rest, subdir, tool)? else {
+    let Some(detected) = module_detect::detect(rest, tool)? else {
         return Err(ModuleSourceError::Unrecognised(package.to_owned()));
     };
     Ok(match forced.or(detected.getter) {
@@ -215,8 +215,13 @@ mod tests {
             ("github.com/a/b//s?", false),
             ("github.com/a/b#", false),
             ("github.com/a/%62.git", false),
-            ("github.com/a/b//s t", false),
-            ("github.com/a/b c//*", false),
+            ("github.com/a/b//s t", true),
+            ("github.com/a/b/s", true),
+            ("github.com/a/b/s t", false),
+            ("github.com/a/b!/s", false),
+            ("git@h.example:a//x://../s", false),
+            ("/a b//é", true),
+            ("/a//x://../é", false),
             ("git@h.example:a?&", false),
             ("git@hé.example:a", false),
             ("b.s3.amazonaws.com/a b.zip", false),
