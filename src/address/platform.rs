@@ -1,8 +1,9 @@
 //! Platforms: an operating system and an architecture, e.g. `linux_amd64` (facts/providers 12.8).
 //!
 //! Registries list platforms, and mirrors name directories after them, so a hostile name could try
-//! to leave its directory. Each part therefore has only ASCII letters, digits, dots and hyphens,
-//! and begins with a letter or digit. That rules out separators, drives and parent directories.
+//! to leave its directory. Each part therefore has only ASCII letters, digits and hyphens,
+//! and begins with a letter or digit. That rules out separators, drives, parent directories, and names
+//! such as `a.html`, which a web server would serve as a page.
 
 use std::env::consts;
 use std::fmt;
@@ -103,7 +104,7 @@ impl FromStr for Platform {
 
 fn is_word(part: &str) -> bool {
     part.starts_with(|c: char| c.is_ascii_alphanumeric())
-        && part.chars().all(|c| c.is_ascii_alphanumeric() || c == '.' || c == '-')
+        && part.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
 }
 
 impl fmt::Display for Platform {
@@ -160,6 +161,11 @@ mod tests {
         {
             assert!(text.parse::<Platform>().is_err(), "{text:?}");
         }
+    }
+
+    #[test]
+    fn refuses_platforms_that_are_named_like_pages() {
+        assert!("linux_a.html".parse::<Platform>().is_err());
     }
 
     #[test]

@@ -357,6 +357,9 @@ impl MirrorStore {
         if let Some(target) = self.unpacked(id).filter(|target| is_needed || target.is_dir()) {
             let staged = TempDir::create_beside(&target)?;
             package.unpack(staged.path())?;
+            if let Some(name) = Self::page_in(staged.path())? {
+                return Err(StoreError::UnpackedPage { name });
+            }
             staged.persist(&target)?;
         }
         self.tree.put(file, &self.layout.archive(id))?;
@@ -364,6 +367,19 @@ impl MirrorStore {
         let void = binding.void.iter().filter(|it| it.platform == id.platform);
         let void = void.map(|it| it.record.sha256).filter(|digest| *digest != record.sha256);
         void.into_iter().try_for_each(|digest| self.forget(id, digest))
+    }
+
+    /// A file of an unpacked package that a web server may show as a page, run, or read as its settings.
+    /// Blocks.
+    pub fn page_in(dir: &Path) -> Result<Option<String>, DiskError> {
+        let is_inert = |suffix: &str| {
+            suffix.starts_with(|c: char| c.is_ascii_digit())
+                || ["dll", "exe", "json", "md", "so", "txt"]
+                    .iter()
+                    .any(|it| it.eq_ignore_ascii_case(suffix))
+        };
+        let is_plain = |name: &str| name.split('.').skip(1).all(is_inert);
+        Ok(disk::stamps_below(dir)?.into_keys().find(|path| !path.split('/').all(is_plain)))
     }
 
     fn update_records_once(&self, addr: &ProviderAddr) -> Result<(), StoreError> {

@@ -57,6 +57,10 @@ pub enum StoreError {
     )]
     Page(Box<PackageId>),
     #[error(
+        "the package has to be stored unpacked, but a web server could show or run its file `{name}`"
+    )]
+    UnpackedPage { name: String },
+    #[error(
         "the path of the module in its package is too long, or has characters that a web server cannot serve"
     )]
     ModuleLocation,
@@ -86,6 +90,7 @@ impl StoreError {
             | Self::OtherArchive { .. }
             | Self::Undecided { .. }
             | Self::Page(_)
+            | Self::UnpackedPage { .. }
             | Self::ModuleLocation
             | Self::SecondPlace { .. } => false,
         }
@@ -114,6 +119,8 @@ impl Failure for StoreError {
             Self::Undecided { .. } => ExitCode::Verification.hint(
                 "run the command again once the registry has an answer; if it has withdrawn the package, delete the archive",
             ),
+            Self::UnpackedPage { .. } => ExitCode::Verification
+                .hint("choose a version without upper-case letters, or mirror it to a bucket"),
             Self::Page(_) => ExitCode::Verification.hint("report it to the provider's publisher"),
             Self::SecondPlace { path, .. } => {
                 ExitCode::Verification.hint(format!("delete `{}`", path.display()))

@@ -144,3 +144,24 @@ fn a_link_in_a_mirror_publishes_nothing_of_this_machine() {
     let copied = archives(&scene, "copy");
     assert!(!copied.iter().any(|line| line.contains(&name)), "{copied:?}");
 }
+
+#[test]
+fn no_page_or_program_is_unpacked_in_a_mirror() {
+    let net = crate::support::ProviderSpec::new("acme/net").version("1.0.0-RC.1");
+    let net = net.extra_file("README.md", b"").version("1.0.0-A").extra_file("x.php.txt", b"");
+    let scene = Scene::of([net.version("1.0.0").extra_file("index.html", b"")]);
+    let mirror = |version: &str| scene.mirror([format!("{HOST}/acme/net@{version}").as_str()]);
+    mirror("1.0.0-RC.1").expect_code(0);
+    mirror("1.0.0").expect_code(0);
+    let outcome = mirror("1.0.0-A").expect_code(10);
+    assert!(outcome.stderr.contains("show or run its file `x.php.txt`"), "{outcome}");
+    assert!(scene.names("mirror").iter().all(|name| !name.contains(".php")));
+
+    scene.root([("acme/net", "1.0.0")]);
+    scene.install([]).expect_code(0);
+    let installed = scene.installed_in(".", "1.0.0", "index.html");
+    let unpacked = scene.mirrored("net").join("1.0.0").join(LINUX);
+    super::forged_disks::copy(installed.parent().unwrap(), &unpacked);
+    let outcome = scene.run(["verify", "--mirror", "mirror"]).expect_code(11);
+    assert!(outcome.stdout.contains("a web server could show or run this file"), "{outcome}");
+}

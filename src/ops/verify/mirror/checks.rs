@@ -16,6 +16,7 @@ use crate::ops::verify::mirror::state::ProviderState;
 use crate::ops::verify::mirror::views::view_findings;
 use crate::ops::{Finding, FindingKind, Subject};
 use crate::package::PackageContents;
+use crate::store::MirrorStore;
 use crate::version::Version;
 
 /// Which package each hash belongs to, as far as the mirror knows.
@@ -262,7 +263,12 @@ impl<'c> Checks<'c> {
             Err(text) => return Some(finding(FindingKind::Damaged).got(text)),
         };
         match sound(facts) {
-            Some(contents) if contents.h1_directory == *h1 => None,
+            Some(contents) if contents.h1_directory == *h1 => {
+                let dir = self.state.store.tree().directory()?.join(path);
+                // Hashing the files has reported what cannot be read.
+                let page = MirrorStore::page_in(&dir).ok()??;
+                Some(finding(FindingKind::Stray).got(&page).because("a web server could show or run this file"))
+            }
             Some(contents) => Some(
                 finding(FindingKind::Mismatch)
                     .got(h1)
