@@ -204,6 +204,36 @@ fn new_tag_does_not_take_the_place_of_a_short_commit_or_a_branch() {
 }
 
 #[test]
+fn disk_cannot_use_a_short_id_to_change_what_a_ref_means() {
+    for is_branch_known in [false, true] {
+        let scene = mirror_modules::scene();
+        let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+        let dir = scene.cx.path("vpc");
+        let head = || fs::read_to_string(dir.join(".git/refs/heads/main")).unwrap();
+        let good = head();
+        fs::write(dir.join("main.tf"), "# evil\n").unwrap();
+        commit(&dir);
+        let evil = head();
+        let (good, evil) = (good.trim(), evil.trim());
+        let (name, target) = if is_branch_known { (&evil[..7], good) } else { (&good[..7], evil) };
+        scene.cx.write("root/main.tf", call("vpc", &source));
+        let fill = |to| scene.run(["mirror", "--no-cache", "--to", to, "--root", "root"]);
+        git(&dir, &["update-ref", "refs/heads/main", good]);
+        if is_branch_known {
+            git(&dir, &["branch", name, target]);
+        }
+        fill("far").expect_code(0);
+        git(&dir, &["update-ref", &format!("refs/heads/{name}"), target]);
+        git(&dir, &["branch", "docs", evil]);
+        fill("disk").expect_code(0);
+        let outcome = bring(&scene, &[]).expect_code(if is_branch_known { 10 } else { 0 });
+        assert!(outcome.stderr.contains(&format!("{name}`")), "{outcome}");
+        let refs = scene.cx.read("far/git/git.example.test/vpc.git/info/refs");
+        assert_eq!(refs.contains(&format!("refs/heads/{name}")), is_branch_known, "{refs}");
+    }
+}
+
+#[test]
 fn check_fails_if_a_tag_differs_from_that_on_the_disk() {
     let scene = mirror_modules::scene();
     let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);

@@ -15,6 +15,7 @@ use super::repository::{Repository, no_such_ref, remote_refs};
 use super::served::ServedRepository;
 use super::source::GitSource;
 use crate::document::CommitId;
+use crate::failure::ExitCode;
 use crate::source::ModuleFetchError;
 
 /// Other names of the default branch in a clone.
@@ -307,6 +308,7 @@ impl RepositoryUpdate {
             return Ok(Vec::new());
         };
         let mut refused = self.refs.remove_ambiguous(&known);
+        refused.append(&mut self.remove_short_ids(&known).await?);
         refused.append(&mut self.moved_tags);
         refused.append(&mut self.conflicting_tags);
         if self.state != MirrorState::Lost {
@@ -333,6 +335,32 @@ impl RepositoryUpdate {
             self.state = self.state.max(MirrorState::Behind);
         }
         Ok(refused)
+    }
+
+    /// Anyone can make a commit with the same short id as another, or as the name of a branch. Git then
+    /// takes a name in place of an ambiguous id, and an id in place of a branch. So this removes and returns
+    /// new names that are short ids of other commits, and fails if a new commit hides a `known` branch.
+    async fn remove_short_ids(&mut self, known: &Refs) -> Result<Vec<String>, ModuleFetchError> {
+        let mut removed = Vec::new();
+        for (name, short, commit) in self.refs.named_like_commits() {
+            if known.has_tag(&short) {
+                continue;
+            }
+            let mut others = self.repository.commits_with_id(&short).await?;
+            others.retain(|other| *other != commit);
+            if others.is_empty() {
+                continue;
+            }
+            if !known.has(&name) {
+                self.refs.remove(&name);
+                removed.push(name);
+            } else if !self.repository.are_in_history(&others, known).await? {
+                let error = format!("git would take a new commit in place of the branch `{short}`");
+                let hint = "to accept the commit, first delete the repository from the mirror";
+                return Err(ExitCode::Verification.error(error).hint(hint).into());
+            }
+        }
+        Ok(removed)
     }
 
     /// Writes the new state to the mirrored repository `served`.
@@ -378,6 +406,30 @@ impl Repository {
             *has_meaning || DEFAULT_BRANCH.contains(tag) || known.blocks_tag(tag)
         });
         Ok(conflicting.map(|(tag, _)| tag.to_owned()).collect())
+    }
+
+    /// The commits that a short id can mean, also through tag objects.
+    async fn commits_with_id(&self, short: &str) -> Result<Vec<CommitId>, ModuleFetchError> {
+        let arguments = ["rev-parse", &format!("--disambiguate={short}")];
+        let objects = self.workspace.git(Reach::Local, &arguments, Input::Nothing).await?;
+        let input = Input::Text(String::from_utf8_lossy(&objects).replace('\n', "^{commit}\n"));
+        let arguments = ["cat-file", "--batch-check=%(objectname)"];
+        let found = self.workspace.git(Reach::Local, &arguments, input).await?;
+        Ok(String::from_utf8_lossy(&found).lines().filter_map(|it| it.parse().ok()).collect())
+    }
+
+    /// Whether all `commits` are in the history of the branches and tags in `refs`.
+    async fn are_in_history(
+        &self,
+        commits: &[CommitId],
+        refs: &Refs,
+    ) -> Result<bool, ModuleFetchError> {
+        let lines = commits.iter().map(|it| format!("{it}\n"));
+        let lines = lines.chain(refs.commits().map(|it| format!("^{it}\n")));
+        let arguments = ["rev-list", "--max-count=1", "--ignore-missing", "--stdin"];
+        let new =
+            self.workspace.git(Reach::Local, &arguments, Input::Text(lines.collect())).await?;
+        Ok(new.is_empty())
     }
 
     /// The commit of `source` if these names did not exist. Git prefers a name to a short commit.

@@ -206,6 +206,30 @@ impl Refs {
         names
     }
 
+    /// The branches and tags whose names can be short commit ids: the full name, the short one, and the commit.
+    pub(super) fn named_like_commits(&self) -> Vec<(String, String, CommitId)> {
+        const SHORTEST: usize = 4;
+        let found = self.named.iter().filter_map(|(name, target)| {
+            let short = name.strip_prefix(BRANCHES).or(name.strip_prefix(TAGS))?;
+            let is_id = short.len() >= SHORTEST && short.bytes().all(|it| it.is_ascii_hexdigit());
+            is_id.then(|| (name.clone(), short.to_owned(), target.commit().clone()))
+        });
+        found.collect()
+    }
+
+    pub(super) fn has(&self, name: &str) -> bool {
+        self.named.contains_key(name)
+    }
+
+    pub(super) fn remove(&mut self, name: &str) {
+        self.named.remove(name);
+    }
+
+    /// The commits of all branches and tags.
+    pub(super) fn commits(&self) -> impl Iterator<Item = &CommitId> {
+        self.named.values().map(Target::commit)
+    }
+
     /// The `known` branches that lead elsewhere now, by their full names, with the old and the new commit.
     pub(super) fn changed_branches(&self, known: &Self) -> Vec<(String, [String; 2])> {
         let branches = known.named.iter().filter(|(name, _)| name.starts_with(BRANCHES));
