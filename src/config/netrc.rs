@@ -3,7 +3,7 @@
 //! The file belongs to the user. Passwords are [`Secret`]s, and messages contain only the path of
 //! the file, never its contents.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::config::{Environment, environment, home_dir};
 use crate::disk::{self, DiskError};
@@ -50,9 +50,17 @@ pub fn read_netrc(environment: &Environment) -> Result<Vec<NetrcEntry>, NetrcErr
 }
 
 /// The entries that `git` may use. It always looks in the home directory. An invalid file is
-/// treated as an entry for any host.
+/// treated as an entry for any host. So is a value `default`, which git takes for the start of one.
 pub fn netrc_of_git(environment: &Environment) -> Vec<NetrcEntry> {
-    read(home_file(environment)).unwrap_or_else(|_| vec![entry(None)])
+    let is_default = |word: &str| word.trim_matches('"').eq_ignore_ascii_case("default");
+    let found = text_of(home_file(environment).as_deref()).ok().and_then(|text| {
+        let mut entries = parse(&text).ok()?;
+        let has_word = words(&text).into_iter().any(|(_, word)| is_default(word));
+        let is_hidden = has_word && entries.iter().all(|it| it.machine.is_some());
+        entries.extend(is_hidden.then(|| entry(None)));
+        Some(entries)
+    });
+    found.unwrap_or_else(|| vec![entry(None)])
 }
 
 fn home_file(environment: &Environment) -> Option<PathBuf> {
@@ -61,11 +69,13 @@ fn home_file(environment: &Environment) -> Option<PathBuf> {
 }
 
 fn read(path: Option<PathBuf>) -> Result<Vec<NetrcEntry>, NetrcError> {
-    let Some(path) = path.filter(|path| path.is_file()) else {
-        return Ok(Vec::new());
-    };
-    let bytes = disk::read_capped(&path, CAP)?;
-    parse(&String::from_utf8_lossy(&bytes)).map_err(|line| NetrcError::Malformed { path, line })
+    let text = text_of(path.as_deref())?;
+    parse(&text).map_err(|line| NetrcError::Malformed { path: path.unwrap_or_default(), line })
+}
+
+fn text_of(path: Option<&Path>) -> Result<String, DiskError> {
+    let bytes = path.filter(|path| path.is_file()).map(|path| disk::read_capped(path, CAP));
+    Ok(String::from_utf8_lossy(&bytes.transpose()?.unwrap_or_default()).into_owned())
 }
 
 /// Parses the entries and skips macros. The error is the number of the first line with an
@@ -138,11 +148,27 @@ mod tests {
         assert!(!format!("{:?}", parse(text)).contains("hunter2"));
     }
 
+    #[cfg(unix)]
+    #[test]
+    fn git_takes_a_value_default_for_an_entry() {
+        let home = tempfile::tempdir().unwrap();
+        let environment = [("HOME".to_owned(), home.path().display().to_string())];
+        let environment: Environment = environment.into_iter().collect();
+        for (more, is_for_any_host) in
+            [("login default", true), ("account \"Default\"", true), ("login defaults", false)]
+        {
+            let text = format!("machine a {more} password p");
+            std::fs::write(home.path().join(".netrc"), text).unwrap();
+            let found = netrc_of_git(&environment).iter().any(|it| it.machine.is_none());
+            assert_eq!(found, is_for_any_host, "{more}");
+        }
+    }
+
     #[test]
     fn variable_names_another_file_and_a_missing_one_has_no_entries() {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("mine");
-        let environment = |path: &std::path::Path| {
+        let environment = |path: &Path| {
             [("NETRC".to_owned(), path.display().to_string())].into_iter().collect::<Environment>()
         };
         assert_eq!(read_netrc(&environment(&path)).unwrap(), []);

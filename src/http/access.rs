@@ -64,10 +64,9 @@ pub struct AccessRules {
     allowed: BTreeSet<String>,
     /// The servers for which the user has a token, as `HOST` for the default port or `HOST:PORT`.
     with_token: BTreeSet<String>,
-    /// The hosts that the user has named, in the same form.
+    /// The servers that the user has named, with their schemes. Only a certificate proves that a name
+    /// still leads to the server that the user meant, and ssh on a host says nothing about its web server.
     named: Mutex<BTreeSet<String>>,
-    /// Those of them that the user has named with plain http.
-    named_without_tls: Mutex<BTreeSet<String>>,
     /// The registries that only modules of others need, in the same form.
     needed_by_others: Mutex<BTreeSet<String>>,
 }
@@ -91,8 +90,9 @@ impl AccessRules {
     /// Remembers a URL as chosen by the user.
     pub fn note_own(&self, url: &Url) {
         add(&self.named, url);
-        if url.scheme() == "http" {
-            add(&self.named_without_tls, url);
+        let mut encrypted = url.clone();
+        if url.scheme() == "http" && encrypted.set_scheme("https").is_ok() {
+            add(&self.named, &encrypted);
         }
     }
 
@@ -160,19 +160,22 @@ impl AccessRules {
         server.is_some_and(|it| self.with_token.contains(&it))
     }
 
-    /// Only a certificate proves that a name still leads to the server that the user meant.
     fn is_own(&self, url: &Url) -> bool {
-        has(if url.scheme() == "http" { &self.named_without_tls } else { &self.named }, url)
+        has(&self.named, url)
     }
 }
 
 fn add(places: &Mutex<BTreeSet<String>>, url: &Url) {
-    places.lock().unwrap_or_else(PoisonError::into_inner).extend(place(url));
+    places.lock().unwrap_or_else(PoisonError::into_inner).extend(server(url));
 }
 
 fn has(places: &Mutex<BTreeSet<String>>, url: &Url) -> bool {
     let places = places.lock().unwrap_or_else(PoisonError::into_inner);
-    place(url).is_some_and(|it| places.contains(&it))
+    server(url).is_some_and(|it| places.contains(&it))
+}
+
+fn server(url: &Url) -> Option<String> {
+    Some(format!("{}://{}", url.scheme(), place(url)?))
 }
 
 /// `HOST:PORT`, or `HOST` for the default port.
@@ -197,6 +200,9 @@ mod tests {
             (SpecifiedBy::Others, "https://own.corp/", Everything, Network),
             (SpecifiedBy::Others, "https://own.corp:8443/", HostLogin, Public),
             (SpecifiedBy::Others, "http://own.corp/", HostLogin, Public),
+            (SpecifiedBy::Others, "ssh://own.corp/", HostLogin, Public),
+            (SpecifiedBy::Others, "ssh://git@ssh.corp/", Everything, Network),
+            (SpecifiedBy::Others, "https://ssh.corp/", HostLogin, Public),
             (SpecifiedBy::Others, "https://sub.own.corp/", HostLogin, Public),
             (SpecifiedBy::Others, "ssh://git@git.corp:22/", Everything, Everything),
             (SpecifiedBy::Others, "https://forge.corp:8443/", Everything, Everything),
@@ -206,6 +212,7 @@ mod tests {
                 let allowed = ["git.corp", "forge.corp:8443"].map(str::to_owned);
                 let rules = AccessRules::new(purpose, allowed);
                 rules.note_own(&"https://own.corp/x".parse().unwrap());
+                rules.note_own(&"ssh://git@ssh.corp/x".parse().unwrap());
                 assert_eq!(rules.access(by, &url.parse().unwrap()), expected, "{by:?} {url}");
             }
         }

@@ -99,6 +99,11 @@ impl GitSource {
         if reference.as_ref().is_some_and(|it| it.contains(":/") || it.contains("^{/")) {
             return Err(refused("its ref is a search for a commit message"));
         }
+        // Git would take a branch that is named like the id.
+        let start = reference.as_deref().and_then(|it| it.split_once(['~', '^', '@', ':']));
+        if start.is_some_and(|(start, _)| start.to_ascii_lowercase().parse::<CommitId>().is_ok()) {
+            return Err(refused("its ref is a commit id with a suffix; use the id alone"));
+        }
         let has_control = |it: &String| it.contains(char::is_control);
         if reference.as_ref().is_some_and(has_control) {
             return Err(refused("its ref contains control characters"));
@@ -379,6 +384,8 @@ mod tests {
             "https::ext::sh",
             "file:x",
             "https://h/a?sshkey=***",
+            &format!("https://h/a?ref={}^0", "0a".repeat(20)),
+            &format!("https://h/a?ref={}~1", "0A".repeat(32)),
         ] {
             assert!(is_refused(url), "{url}");
         }

@@ -1,14 +1,14 @@
 //! The command with which git runs ssh.
 //!
-//! Attack and answer: *a server that others name, and a user whose settings forward the agent to all
-//! hosts*: the server could log in anywhere with the user's keys, so forwarding is turned off.
+//! Attack and answer: *a server that others name, and a user whose settings forward the agent or give a
+//! password to all hosts*: the server could log in elsewhere as the user, so both are turned off.
 
 use std::path::Path;
 
 use super::git_access::GitAccess;
 
-/// Keeps the agent, the display, Kerberos tickets and ports on this machine.
-const NO_FORWARDING: &str = " -a -x -k -o ClearAllForwardings=yes";
+/// Keeps the agent, the display, Kerberos tickets, ports and passwords on this machine.
+const NO_FORWARDING: &str = " -a -x -k -o ClearAllForwardings=yes -o PasswordAuthentication=no -o KbdInteractiveAuthentication=no";
 
 /// The user's variables that name a program for ssh.
 #[derive(Debug, Clone, Default)]
@@ -39,10 +39,10 @@ impl SshVariables {
     }
 }
 
-/// Whether a command takes the options of OpenSSH. Git decides that by the program's name, too.
+/// Whether a command takes the options of OpenSSH. Variables or other programs may come before it.
 fn is_openssh(command: &str) -> bool {
-    let program = shlex::Shlex::new(command).next().unwrap_or_default();
-    Path::new(&program).file_stem().is_some_and(|name| name.eq_ignore_ascii_case("ssh"))
+    let mut words = command.split(|c: char| c.is_whitespace() || "\"'`();&|".contains(c));
+    words.any(|word| Path::new(word).file_stem().is_some_and(|it| it == "ssh"))
 }
 
 fn quoted(word: &str) -> String {
@@ -61,6 +61,8 @@ mod tests {
             (Some("ssh -A"), Some("other"), None, None, Some("ssh -A OFF")),
             (None, Some("/bin/ssh -i k"), Some("other"), None, Some("/bin/ssh -i k OFF")),
             (None, None, Some("/a b/ssh"), None, Some("'/a b/ssh' OFF")),
+            (None, Some("A=b env ssh"), None, None, Some("A=b env ssh OFF")),
+            (None, Some("$(which ssh)"), None, None, Some("$(which ssh) OFF")),
             (None, Some("plink"), None, None, None),
             (None, Some("plink"), None, Some("/k"), Some("ssh OFF -i '/k'")),
         ] {
