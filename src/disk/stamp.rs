@@ -21,7 +21,7 @@ const TICK: Duration = Duration::from_millis(20);
 
 /// The size, times and number of a regular file. Files with the same stamp have the same content.
 /// On systems with `changed_ns`, this is true even if a program has set the other times.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct FileStamp {
     /// In bytes.
     pub size: u64,
@@ -53,6 +53,14 @@ impl FileStamp {
     /// systems that do not report change times.
     pub fn is_settled(&self) -> bool {
         self.inode != 0 && self.changed_ns != 0 && self.age().is_ok_and(|age| age >= TICK)
+    }
+
+    /// The stamp of an open file, if no file that is written from now on can get the same one. File numbers
+    /// are used again, and some file systems count time in steps of two seconds.
+    pub fn lasting(file: &fs::File) -> Option<Self> {
+        const LONGEST_TICK: Duration = Duration::from_secs(2);
+        let stamp = Self::of_metadata(&file.metadata().ok()?).ok()?;
+        (stamp.is_settled() && stamp.age().ok()? > LONGEST_TICK).then_some(stamp)
     }
 
     /// The time since the last change.

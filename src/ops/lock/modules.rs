@@ -12,9 +12,7 @@
 //! cannot be evaluated, or there is no network, the entries of a call and of everything below it
 //! stay.
 
-use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
+use std::path::PathBuf;
 
 use crate::config::{ModuleFailure, ModuleWalk, OpenCall};
 use crate::document::{LockedModule, MODULE_LOCK_NAME, ModuleHash, ModuleLock};
@@ -34,7 +32,6 @@ use crate::ops::{
     Action, Effect, Fetcher, Kinds, LockedVersions, ModuleInstallError, ModuleOrigins,
     ModuleOutcome, OpError, Reporter, SourcedRoot,
 };
-use crate::package::hash_of_module;
 
 /// Locks the modules of all root modules in a run.
 pub(in crate::ops) struct ModuleLocker<'l> {
@@ -49,8 +46,6 @@ pub(in crate::ops) struct ModuleLocker<'l> {
     /// For each tool's origins.
     packages: Vec<ModulePackages<'l>>,
     scratch: Scratch,
-    /// By directory.
-    hashes: Mutex<BTreeMap<PathBuf, ModuleHash>>,
     reporter: &'l dyn Reporter,
 }
 
@@ -93,7 +88,6 @@ impl<'l> ModuleLocker<'l> {
             jobs: request.jobs,
             packages,
             scratch: Scratch::new(&request.temporary),
-            hashes: Mutex::default(),
             reporter: fetcher.reporter,
         }
     }
@@ -156,14 +150,7 @@ impl<'l> ModuleLocker<'l> {
         resolved: &Resolved,
     ) -> Result<(Obtained, ModuleHash), ModuleInstallError> {
         let obtained = packages.obtain(resolved, &self.scratch.place().await?).await?;
-        let dir = obtained.received.whole.clone();
-        if let Some(hash) = self.known_hash(&dir) {
-            return Ok((obtained, hash));
-        }
-        let files = dir.clone();
-        let hash = on_blocking_pool(move || hash_of_module(&files)).await?;
-        let mut hashes = self.hashes.lock().unwrap_or_else(PoisonError::into_inner);
-        hashes.insert(dir, hash.clone());
+        let hash = obtained.received.hash().await?.clone();
         Ok((obtained, hash))
     }
 
@@ -173,11 +160,6 @@ impl<'l> ModuleLocker<'l> {
             || self.only.iter().any(|name| name.matches(&call.key, &call.source.redacted()));
         let is_restricted = !self.locks_modules || !self.only.is_empty();
         self.versions == LockedVersions::Stay || (is_restricted && !is_named())
-    }
-
-    fn known_hash(&self, dir: &Path) -> Option<ModuleHash> {
-        let hashes = self.hashes.lock().unwrap_or_else(PoisonError::into_inner);
-        hashes.get(dir).cloned()
     }
 }
 

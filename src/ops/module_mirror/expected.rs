@@ -91,7 +91,7 @@ impl Expected {
         }
         let (whole, hash) = self.hashed(dir).await?;
         let identity = identity.clone();
-        let received = Received { identity, whole };
+        let received = Received::new(identity, whole);
         for locked in &self.locked {
             check_received(&received, &hash, locked).await?;
         }

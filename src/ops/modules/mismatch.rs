@@ -8,19 +8,35 @@
 
 use std::fmt;
 use std::path::PathBuf;
+use std::sync::Arc;
+
+use tokio::sync::OnceCell;
 
 use crate::address::PackageDir;
 use crate::document::{LockedModule, ModuleHash, ModuleLock, PackageIdentity};
 use crate::hash::Sha256Digest;
 use crate::ops::ModuleInstallError;
 use crate::ops::blocking::on_blocking_pool;
-use crate::package::{digest_of_packed, hash_of_module};
+use crate::package::{DirectoryHashError, digest_of_packed, hash_of_module};
 
 #[derive(Debug, Clone)]
 pub(in crate::ops) struct Received {
     pub(in crate::ops) identity: PackageIdentity,
     /// The directory with all of its files, including hidden ones.
     pub(in crate::ops) whole: PathBuf,
+    hash: Arc<OnceCell<ModuleHash>>,
+}
+
+impl Received {
+    pub(in crate::ops) fn new(identity: PackageIdentity, whole: PathBuf) -> Self {
+        Self { identity, whole, hash: Arc::default() }
+    }
+
+    /// Reads the files only once, since thousands of calls can have the same package.
+    pub(in crate::ops) async fn hash(&self) -> Result<&ModuleHash, DirectoryHashError> {
+        let dir = self.whole.clone();
+        self.hash.get_or_try_init(|| on_blocking_pool(move || hash_of_module(&dir))).await
+    }
 }
 
 /// A package that differs from the locked one.
@@ -111,9 +127,7 @@ pub(in crate::ops) async fn check_package(
     let Some(locked) = locked else {
         return Ok(());
     };
-    let dir = received.whole.clone();
-    let hash = on_blocking_pool(move || hash_of_module(&dir)).await?;
-    check_received(received, &hash, locked).await
+    check_received(received, received.hash().await?, locked).await
 }
 
 /// Fails if the files of the package installed in `dir` differ from the locked ones. Copies may

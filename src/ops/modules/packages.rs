@@ -212,7 +212,7 @@ impl<'g> ModulePackages<'g> {
             (None, Some(current)) => return Ok(current),
             (None, None) => self.current(resolved, origin, &content).await?,
         };
-        let received = Received { identity: got.identity(), whole: target.into() };
+        let received = Received::new(got.identity(), target.into());
         let size = size_of(&got, content).await?;
         self.budget.take(size.whole)?;
         put(got, staged, target, compared).await?;
@@ -277,7 +277,7 @@ impl<'g> ModulePackages<'g> {
         let Some(identity) = self.cached.take(origin, getter, content).await else {
             return Ok(None);
         };
-        let received = Received { identity, whole: content.into() };
+        let received = Received::new(identity, content.into());
         let checked = check_package(&received, Some(locked)).await;
         if checked.is_err() {
             disk::remove_dir_all(content)?;

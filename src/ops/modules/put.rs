@@ -22,7 +22,7 @@ pub(in crate::ops) async fn put(
         GotModule::Files(_) => PathBuf::from(&content),
         GotModule::Link(dir) => dir.clone(),
     };
-    let received = Received { identity, whole: files };
+    let received = Received::new(identity, files);
     check_package(&received, locked).await?;
     on_blocking_pool(move || {
         // Dropped at the end, which removes the staged files.
