@@ -4,7 +4,7 @@ use std::fs::{File, Metadata};
 use std::io::{self, Read};
 use std::path::Path;
 
-use crate::disk::{DiskError, system};
+use crate::disk::{DiskError, StickyBit, system};
 
 /// The directories of system devices and of the shell's own pipes (`<(COMMAND)`).
 const OF_THE_SYSTEM: [&str; 2] = ["/dev", "/proc"];
@@ -20,7 +20,10 @@ pub fn read_capped(path: &Path, cap: u64) -> Result<Vec<u8>, DiskError> {
 /// Like [`read_capped`], but fails if another user may have written the file or chosen its name.
 pub fn read_own(path: &Path, cap: u64) -> Result<Vec<u8>, DiskError> {
     let is_foreign = |it: Metadata| it.is_symlink() || system::is_anothers(&it);
-    if path.ancestors().take(2).any(|it| it.symlink_metadata().is_ok_and(is_foreign)) {
+    let is_open = |it| system::is_open_to_others(path, &it, StickyBit::Ignored);
+    if path.ancestors().take(2).any(|it| it.symlink_metadata().is_ok_and(is_foreign))
+        || path.symlink_metadata().is_ok_and(is_open)
+    {
         return Err(DiskError::on("trust", path)(io::Error::other("others could have written it")));
     }
     read_capped(path, cap)
@@ -60,6 +63,17 @@ pub(super) fn read(path: &Path, cap: u64) -> io::Result<Vec<u8>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[cfg(unix)]
+    #[test]
+    fn file_that_others_can_write_is_not_ones_own() {
+        use std::os::unix::fs::PermissionsExt as _;
+
+        let file = tempfile::NamedTempFile::new().unwrap();
+        read_own(file.path(), 1).unwrap();
+        file.as_file().set_permissions(std::fs::Permissions::from_mode(0o646)).unwrap();
+        read_own(file.path(), 1).unwrap_err();
+    }
 
     #[test]
     fn refuses_file_larger_than_the_cap() {

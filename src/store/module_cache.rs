@@ -100,7 +100,7 @@ impl ModuleCache {
     }
 
     fn noted(&self, key: ModuleKey) -> Option<PackageIdentity> {
-        let text = disk::read_capped(&self.dir(key).join(LATEST), RECORD_CAP).ok()?;
+        let text = self.cache.read(&self.dir(key).join(LATEST), RECORD_CAP)?;
         identity_of(str::from_utf8(&text).ok()?)
     }
 
