@@ -8,7 +8,7 @@ use url::Url;
 
 use crate::ops::LoginDialog;
 use crate::secret::Secret;
-use crate::ui::{Printer, hidden_prompt};
+use crate::ui::{Printer, keyboard};
 
 /// Far longer than any real answer.
 const LINE_CAP: u64 = 64 << 10;
@@ -44,6 +44,7 @@ impl LoginDialog for TerminalDialog {
 
     fn ask(&self, question: &str) -> io::Result<String> {
         self.printer.prompt(question);
+        keyboard::wait_for_foreground();
         let line = read_line(&mut io::stdin().lock())?;
         line.ok_or_else(|| io::ErrorKind::UnexpectedEof.into())
     }
@@ -54,7 +55,7 @@ impl LoginDialog for TerminalDialog {
             let line = read_line(&mut io::stdin().lock())?;
             return line.map(Secret::new).ok_or_else(|| io::ErrorKind::UnexpectedEof.into());
         }
-        hidden_prompt::ask(question)
+        keyboard::ask_hidden(question)
     }
 
     fn lines(&self) -> mpsc::Receiver<Secret> {
@@ -62,6 +63,7 @@ impl LoginDialog for TerminalDialog {
         // On a separate thread, because reading standard input cannot be interrupted. The program
         // exits without waiting for it.
         std::thread::spawn(move || {
+            keyboard::wait_for_foreground();
             let mut stdin = io::stdin().lock();
             while let Ok(Some(line)) = read_line(&mut stdin) {
                 if sender.blocking_send(Secret::new(line)).is_err() {

@@ -41,6 +41,9 @@ pub async fn log_out(
     }
     forget_old_sessions(parts, dialog).await;
     let now = auth_status(std::slice::from_ref(host), &reread(), BTreeSet::new()).await;
+    for failure in now.iter().filter_map(|it| it.failure.as_ref()) {
+        dialog.warning(&format!("the credentials helper may still have a token: {failure}"));
+    }
     Ok(LogoutOutcome {
         host: host.clone(),
         removed_from: edited.changed.then_some(storage),

@@ -1,4 +1,4 @@
-//! Reads a secret from the terminal without echo, and turns the echo on again after an interruption.
+//! Reads from the terminal in a way that can be interrupted, and turns its echo on again afterwards.
 
 use std::io;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -10,7 +10,8 @@ type Restore = Box<dyn FnOnce() + Send>;
 /// Set while a prompt is open.
 static RESTORE: Mutex<Option<Restore>> = Mutex::new(None);
 
-pub(super) fn ask(question: &str) -> io::Result<Secret> {
+pub(super) fn ask_hidden(question: &str) -> io::Result<Secret> {
+    wait_for_foreground();
     *restore() = saved_settings();
     let answer = rpassword::prompt_password(question);
     restore_terminal();
@@ -27,6 +28,19 @@ pub fn restore_terminal() {
 fn restore() -> MutexGuard<'static, Option<Restore>> {
     RESTORE.lock().unwrap_or_else(PoisonError::into_inner)
 }
+
+/// The terminal stops a program that reads from it in the background, even while that is about to end.
+#[cfg(unix)]
+pub(super) fn wait_for_foreground() {
+    use rustix::{process::getpgrp, termios::tcgetpgrp};
+
+    while tcgetpgrp(io::stdin()).is_ok_and(|group| group != getpgrp()) {
+        std::thread::sleep(std::time::Duration::from_millis(100));
+    }
+}
+
+#[cfg(not(unix))]
+pub(super) fn wait_for_foreground() {}
 
 #[cfg(unix)]
 fn saved_settings() -> Option<Restore> {
