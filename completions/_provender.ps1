@@ -120,7 +120,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: same as the tool]')
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
             [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
-            [CompletionResult]::new('--served-at', '--served-at', [CompletionResultType]::ParameterName, 'URL where clients will find the mirror, for the settings in `client` [default: the one that they name]')
+            [CompletionResult]::new('--served-at', '--served-at', [CompletionResultType]::ParameterName, 'URL where clients will find the mirror, for the settings in `client` [default: the current one]')
             [CompletionResult]::new('--served-ca', '--served-ca', [CompletionResultType]::ParameterName, 'Path, on the clients, of the CA file for the mirror''s server, if they do not trust it already')
             [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
             [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')

@@ -115,7 +115,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --expired-keys 'How to treat signatures made by expired keys [default: same as the tool]'
             cand --var 'Set a variable that is used in module sources; repeatable'
             cand --var-file 'File with values of variables, like `terraform.tfvars`; repeatable'
-            cand --served-at 'URL where clients will find the mirror, for the settings in `client` [default: the one that they name]'
+            cand --served-at 'URL where clients will find the mirror, for the settings in `client` [default: the current one]'
             cand --served-ca 'Path, on the clients, of the CA file for the mirror''s server, if they do not trust it already'
             cand -C 'Run as if `provender` was started in DIR (the root module)'
             cand --chdir 'Run as if `provender` was started in DIR (the root module)'

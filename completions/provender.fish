@@ -118,7 +118,7 @@ warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand mirror" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l served-at -d 'URL where clients will find the mirror, for the settings in `client` [default: the one that they name]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror" -l served-at -d 'URL where clients will find the mirror, for the settings in `client` [default: the current one]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror" -l served-ca -d 'Path, on the clients, of the CA file for the mirror\'s server, if they do not trust it already' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F

@@ -404,13 +404,14 @@ impl<'e> Context<'e> {
         self.network_of(self.tool, from)
     }
 
-    /// Like [`Self::network`], for files that leave this machine.
+    /// Like [`Self::network`], for files that leave this machine. `keys` is the file of `--keys`.
     pub(super) fn network_for(
         &self,
         purpose: Purpose,
         from: PackagesFrom<'_>,
+        keys: Option<&Path>,
     ) -> Result<Network, CommandError> {
-        self.network_from(&self.package_sources_for(self.tool, from, purpose)?, from)
+        self.network_from(&self.package_sources_for(self.tool, from, purpose, keys)?, from)
     }
 
     /// Like [`Self::network`], for another tool than that of `--chdir`.
@@ -419,7 +420,7 @@ impl<'e> Context<'e> {
         tool: Tool,
         from: PackagesFrom<'_>,
     ) -> Result<Network, CommandError> {
-        self.network_from(&self.package_sources_for(tool, from, Purpose::Own)?, from)
+        self.network_from(&self.package_sources_for(tool, from, Purpose::Own, None)?, from)
     }
 
     fn network_from(
@@ -477,7 +478,7 @@ impl<'e> Context<'e> {
         &self,
         from: PackagesFrom<'_>,
     ) -> Result<PackageSources, CommandError> {
-        self.package_sources_for(self.tool, from, Purpose::Own)
+        self.package_sources_for(self.tool, from, Purpose::Own, None)
     }
 
     fn package_sources_for(
@@ -485,6 +486,7 @@ impl<'e> Context<'e> {
         tool: Tool,
         from: PackagesFrom<'_>,
         purpose: Purpose,
+        keys: Option<&Path>,
     ) -> Result<PackageSources, CommandError> {
         let config = self.cli_config_of(tool);
         for warning in &config.warnings {
@@ -499,7 +501,9 @@ impl<'e> Context<'e> {
         let access = AccessRules::new(purpose, self.allowed_hosts.iter().cloned());
         let access = access.with_tokens(with_token.map(|host| host.url("/")));
         let http = self.http_with(self.logins(from), access)?;
-        let rules = self.proof_rules(tool, &self.signer_files(None))?;
+        let rules = self.proof_rules(tool, &self.signer_files(keys))?.with_named_alone();
+        // The mirror that is filled judges the providers in that file.
+        let rules = ProofRules { named: KnownSigners::default(), ..rules };
         self.revocations.extend(rules.remembered.revoked().cloned());
         let (environment, started_in) = (self.environment, &self.started_in);
         let credentials = Arc::new(credentials);

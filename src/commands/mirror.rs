@@ -149,8 +149,8 @@ pub struct MirrorArgs {
     #[arg(long)]
     pub no_dependencies: bool,
 
-    /// URL where clients will find the mirror, for the settings in `client` [default: the one that they
-    /// name]
+    /// URL where clients will find the mirror, for the settings in `client` [default: the current
+    /// one]
     #[arg(long, value_name = "URL")]
     pub served_at: Option<String>,
 
@@ -389,7 +389,7 @@ impl MirrorArgs {
             Some(from) => PackagesFrom::Mirror(from, LayoutUse::Archives),
             None => PackagesFrom::Registries,
         };
-        let network = context.network_for(Purpose::Published, from)?;
+        let network = context.network_for(Purpose::Published, from, self.known_keys.as_deref())?;
         let cache = context.cache_to_read();
         let fetcher = Fetcher { signatures, ..network.fetcher(&reporter, cache.as_ref()) };
         let signers = context.signer_files(self.known_keys.as_deref());

@@ -39,7 +39,7 @@ impl Fixing<'_> {
             // The packages to download are named by the user's lock files.
             MissingPackages::All => Purpose::Published,
         };
-        let network = self.context.network_for(purpose, PackagesFrom::Registries)?;
+        let network = self.context.network_for(purpose, PackagesFrom::Registries, None)?;
         let cache = self.context.cache_to_read();
         let fetcher = network.fetcher(self.reporter, cache.as_ref());
         let request = FixMirrorRequest {

@@ -113,7 +113,7 @@ impl Failure for NetworkMirrorError {
                 ExitCode::Authentication.hints(host.as_ref().map(token_hint))
             }
             Self::HostWithPort { addr } => ExitCode::NotFound.hint(format!(
-                "use another installation method: add `exclude = [\"{}/*/*\"]` to `network_mirror`, or configure the mirror's directory as `filesystem_mirror`",
+                "use the mirror's `client/registry.rc` or a `filesystem_mirror`; to ask the registry itself, add `exclude = [\"{}/*/*\"]` to `network_mirror`, and a `direct` block",
                 addr.hostname()
             )),
             Self::Status { status: 429, .. } => ExitCode::Remote

@@ -78,7 +78,7 @@ impl ReleasePolicy {
     /// Notes the hashes that a lock file has for a version.
     pub fn note_locked(&self, addr: &ProviderAddr, version: &Version, hashes: &[PackageHash]) {
         let mut locked = self.locked.lock().unwrap_or_else(PoisonError::into_inner);
-        for hash in hashes.iter().filter(|hash| hash.scheme() != HashScheme::Other) {
+        for hash in hashes {
             locked.entry((addr.clone(), version.clone())).or_default().insert(hash.clone());
         }
     }

@@ -75,7 +75,7 @@ pub fn verification_line(verification: &Verification) -> String {
         parts.push(counted(failures, "failure"));
     }
     if remaining + failures == 0 {
-        parts.push("no problems".to_owned());
+        parts.push(if fixed > 0 { "none left" } else { "no problems" }.to_owned());
     }
     parts.join(", ")
 }

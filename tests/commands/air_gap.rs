@@ -104,7 +104,7 @@ fn settings_of_clients_stay_complete_for_the_address_that_they_name() {
     let allowed = ["--allow-host", "git.example.test"];
     let cross = [allowed[0], allowed[1], "--offline", "mirror", "--from", "disk", "--to", "far"];
     let outcome = scene.run(cross).expect_code(0);
-    let note = "updated the settings in `client` for `https://m.example/`";
+    let note = "updated the settings in `client`, which point to `https://m.example/`";
     assert!(outcome.stderr.contains(note), "{outcome}");
     let settings = scene.cx.read("far/client/gitconfig");
     assert!(settings.contains("https://m.example/git/git.example.test/vpc.git"), "{settings}");

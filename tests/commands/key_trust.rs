@@ -37,6 +37,21 @@ pub(super) fn taken_over(announced: bool) -> ProviderSpec {
 }
 
 #[test]
+fn list_of_keys_brings_a_new_key_to_a_machine_that_remembers_the_old_one() {
+    let mut scene = Scene::of([taken_over(false)]);
+    let fill = ["--keys", "keys.txt", "--accept-new-keys", OLD, NEW];
+    scene.mirror(fill).expect_code(0);
+    let data = scene.cx.path("data-of-another-machine");
+    scene.cx.env("XDG_DATA_HOME", data);
+    scene.root([("acme/net", "1.0.0")]);
+    scene.install([]).expect_code(0);
+    let bring = ["--offline", "mirror", "--from", "mirror", "--to", "far"];
+    scene.run(bring).expect_code(10);
+    scene.cx.run(bring.iter().chain(&["--keys", "keys.txt"])).expect_code(0);
+    assert!(scene.cx.read(&format!("far/{HOST}/acme/net/index.json")).contains("2.0.0"));
+}
+
+#[test]
 fn key_that_the_mirror_does_not_know_is_refused_until_it_is_accepted() {
     let scene = Scene::of([taken_over(false)]);
     scene.mirror([OLD]).expect_code(0);

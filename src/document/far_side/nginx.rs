@@ -8,7 +8,7 @@ use super::{ArchiveAnswer, ArchiveServer, FarSide};
 
 /// The content types that the tools check, independent of the server's own list.
 const TYPES: &str = "    types {\n        application/json  json;\n        application/zip   zip;\n    }\n    default_type application/octet-stream;\n";
-/// Placeholders for the location of the mirror and its certificate, which the user must adjust. The
+/// Placeholders for the location of the mirror and its certificate, which the user must provide. The
 /// files in a mirror contain no paths of the machine that created it.
 const ROOT: &str = "/srv/mirror";
 /// nginx reads at most 4096 bytes of a string, in which each character may be escaped.
@@ -19,7 +19,7 @@ const CERTIFICATE: &str = "    ssl_certificate     /etc/nginx/mirror.pem;\n    s
 
 /// Renders the file, which is included in the `http` block.
 pub(super) fn render(far: &FarSide) -> String {
-    let mut text = "# The nginx configuration for this mirror, written by `provender mirror`; include it in the `http` block.\n# Adjust `/srv/mirror` to the location of the mirror, and the certificate, which must be valid for all server names below.\n".to_owned();
+    let mut text = "# The nginx configuration for this mirror, written by `provender mirror`; include it in the `http` block.\n# `provender mirror` undoes changes to this file. If the mirror or the certificate is elsewhere, link to it, or edit a copy.\n# The certificate must be valid for all server names below.\n".to_owned();
     text += &mirror_server(far);
     for (server, answers) in &far.servers {
         text += &archive_server(server, answers);
@@ -95,21 +95,26 @@ fn alias_rule(_: &str, far: &FarSide) -> String {
     )
 }
 
-/// In nginx, `ssl` applies to all servers on a port. A URL from an untrusted configuration must not
-/// affect a port that other servers may use, so such a server is commented out.
+impl ArchiveServer {
+    /// In nginx, `ssl` applies to all servers on a port. A URL from an untrusted configuration must not
+    /// affect a port that other servers may use, so such a server is commented out.
+    pub(super) fn is_enabled(&self) -> bool {
+        self.has_usual_port() && !self.host.split('.').any(str::is_empty)
+    }
+}
+
 fn archive_server(server: &ArchiveServer, answers: &BTreeMap<String, ArchiveAnswer>) -> String {
     let name = comment(&server.name());
     let block = server_block(server, answers);
     let about = format!(
         "\n# Archives that configurations download from {name}, which must resolve to this server.\n"
     );
-    let has_empty_label = server.host.split('.').any(str::is_empty);
-    if server.has_usual_port() && !has_empty_label {
+    if server.is_enabled() {
         return about + &block;
     }
     let lines = block.lines().map(|line| format!("#{line}\n"));
     about
-        + "# If no other server uses its port, and its name is valid, remove the `#`.\n"
+        + "# Disabled, because its port or name is unusual. If no other server uses the port, copy it to your own settings.\n"
         + &lines.collect::<String>()
 }
 

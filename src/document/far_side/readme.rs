@@ -1,7 +1,7 @@
 //! The instructions for using a mirror on the far side.
 
 use super::quoted::shell_word;
-use super::{FarSide, OtherLocation};
+use super::{ArchiveServer, FarSide, OtherLocation};
 use crate::address::Tool;
 
 /// Marks a file that a later run may overwrite.
@@ -77,7 +77,7 @@ fn serving(far: &FarSide) -> String {
         return text + "\n";
     }
     text.extend([format!(
-        "1. Serve this directory at `{url}`. For nginx, include `client/nginx.conf` in its `http` block, and adjust `/srv/mirror` and the certificate in it.\n"
+        "1. Serve this directory at `{url}`. For nginx, include `client/nginx.conf` in its `http` block, and reload nginx after each update.\n   The file expects this directory at `/srv/mirror`, and the certificate in `/etc/nginx/mirror.pem` and `mirror.key`; links work. Do not edit it, because `provender mirror` writes it anew.\n"
     )]);
     if !far.registries.is_empty() {
         text += "   Any other web server works too if it sends the header `X-Terraform-Get: ./module.zip` with every file named `download`. Terraform needs this header to find the archive of a module.\n";
@@ -87,9 +87,12 @@ fn serving(far: &FarSide) -> String {
         let servers = far.servers.keys();
         let names: Vec<String> = servers.map(|it| format!("`{}`", it.name())).collect();
         text.extend([format!(
-            "2. Make these host names resolve to that server, with a certificate that is valid for them: {}. Configurations download archives from them.\n",
+            "2. Make these hosts resolve to that server, with a certificate that is valid for them: {}. Configurations download archives from them.\n",
             names.join(", ")
         )]);
+        if !far.servers.keys().all(ArchiveServer::is_enabled) {
+            text += "   Servers with an unusual port or name are commented out in `client/nginx.conf`. Copy them to your own settings after each update.\n";
+        }
     }
     text + "\n"
 }
@@ -131,10 +134,13 @@ fn clients(far: &FarSide) -> String {
     if !far.signed.is_empty() {
         text += "If all providers that you need are signed, take `client/registry.rc` instead of `terraform.rc`: the tools then check the publishers' signatures themselves and lock the packages of all platforms.\n";
     }
+    if far.signed.iter().any(|host| host.contains(':')) {
+        text += "Providers from a host with a port only work with `client/registry.rc`.\n";
+    }
     if !far.repositories.is_empty() {
         text += "Git fetches each repository in `client/gitconfig` from the mirror. A static web server cannot serve shallow clones, so module calls with `depth` fail.\n";
         if far.settings.ca_file.is_none() {
-            text += "If the system does not trust the server's certificate, add `[http \"URL OF THE MIRROR\"] sslCAInfo = FILE` to `client/gitconfig`, and set `SSL_CERT_FILE=FILE` for the tools.\n";
+            text += "If the system does not trust the server's certificate, add `[http \"URL OF THE MIRROR\"] sslCAInfo = FILE` to your git settings, and set `SSL_CERT_FILE=FILE` for the tools.\n";
         }
     }
     text

@@ -224,7 +224,7 @@ impl NextFarSide {
             && self.changed.iter().any(|(path, _)| path.starts_with(CLIENT_DIR))
         {
             reporter.note(&format!(
-                "updated the settings in `client` for `{url}`, the address that they name; `--served-at` changes it",
+                "updated the settings in `client`, which point to `{url}`; `--served-at` changes that address",
             ));
         }
         if let Some(readme) = &self.foreign {

@@ -252,7 +252,7 @@ impl GitTrouble {
     fn advice(self) -> Advice {
         match self {
             Self::Credentials => ExitCode::Authentication.hint(
-                "set up a git credential helper or `ssh-agent` for this server; git cannot prompt for credentials here",
+                "check that your git credential helper, `~/.netrc` or `ssh-agent` has a valid login for this server; git cannot prompt for one here",
             ),
             Self::Trust => ExitCode::Remote
                 .hint("git uses its own CA certificates; set `GIT_SSL_CAINFO` or `http.sslCAInfo`"),
