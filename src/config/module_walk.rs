@@ -487,11 +487,11 @@ impl OpenCall {
     }
 
     /// Identifies the called module together with its constraint, because a module may call another
-    /// version of itself.
+    /// version of itself. It can contain secrets.
     fn text(&self) -> String {
         match &self.constraints {
-            Some(constraints) => format!("{} {constraints}", self.source.redacted()),
-            None => self.source.redacted(),
+            Some(constraints) => format!("{} {constraints}", self.source),
+            None => self.source.to_string(),
         }
     }
 }

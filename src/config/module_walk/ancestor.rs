@@ -6,6 +6,7 @@ use super::{MAX_DEPTH, Ready};
 use crate::address::ModuleSource;
 use crate::config::module_problem::ModuleProblem;
 use crate::disk::Boundary;
+use crate::secret::masked_url;
 
 /// A module on the path from the root module to another one.
 #[derive(Debug, Clone)]
@@ -82,7 +83,7 @@ impl Ancestor {
             if let (Some(call), Some(own)) = (call, &it.call)
                 && call == own
             {
-                return Err(ModuleProblem::Cycle(own.clone()));
+                return Err(ModuleProblem::Cycle(masked_url(own)));
             }
             if !it.is_callable && dir == Some(it.dir.as_str()) {
                 return Err(ModuleProblem::Cycle(it.dir.clone()));

@@ -246,3 +246,13 @@ fn nothing_is_read_once_a_tree_is_too_large_even_with_broken_modules() {
     let read = walk.reader.bytes.get() - reader::MAX_BYTES;
     assert!((1..=AT_ONCE * broken.len()).contains(&read), "{read}");
 }
+
+#[test]
+fn sources_that_differ_only_in_masked_parts_are_not_a_circle() {
+    let [a, b] = ["a", "b"].map(|name| call(name, &format!("https://h/x.zip?name=secret-{name}")));
+    let files = [("main.tf", &*a), ("modules/a/main.tf", &b), ("modules/a.b/main.tf", &a)];
+    let walk = walk(&files, Tool::Terraform);
+    assert_eq!(keys(&walk), ["", "a", "a.b"]);
+    let problem = walk.failures[0].problem.to_string();
+    assert!(problem.contains("calls itself: `https://h/x.zip?name=***`"), "{problem}");
+}
