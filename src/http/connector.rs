@@ -85,7 +85,8 @@ impl Service {
         let sender = client.client_for(client.packages(), &url, client.by()).await?;
         log::info!("{} `{}`", head.method, RedactedUrl::of(&url));
         let is_get = head.method == Method::GET;
-        let secrets = secrets_of(&url, &head.headers);
+        let form = body.as_bytes().filter(|_| head.method == Method::POST);
+        let secrets = secrets_of(&url, &head.headers, form.map_or(&[], |it| it));
         let sending = sender.request(head.method, url.clone()).headers(head.headers);
         let sending = sending.body(reqwest::Body::wrap(body)).send();
         let response = match receive(sending, &url, TransportKind::Stalled, limit).await {
@@ -139,11 +140,20 @@ impl Service {
     }
 }
 
-/// The tokens and signatures in a request.
-fn secrets_of(url: &Url, headers: &HeaderMap) -> Vec<Secret> {
+/// The tokens and signatures in a request, and the secrets in the `form` that asks for a token.
+fn secrets_of(url: &Url, headers: &HeaderMap, form: &[u8]) -> Vec<Secret> {
+    const KEYS: [&str; 6] = [
+        "sig",
+        "WebIdentityToken",
+        "client_secret",
+        "client_assertion",
+        "assertion",
+        "refresh_token",
+    ];
     let fields = ["authorization", "x-amz-security-token"].into_iter();
     let fields = fields.filter_map(|name| headers.get(name)?.to_str().ok()?.rsplit(' ').next());
-    let pairs = url.query_pairs().filter(|(key, _)| key == "sig" || key == "WebIdentityToken");
+    let pairs = url.query_pairs().chain(url::form_urlencoded::parse(form));
+    let pairs = pairs.filter(|(key, _)| KEYS.contains(&key.as_ref()));
     fields.map(Secret::new).chain(pairs.map(|(_, value)| Secret::new(value))).collect()
 }
 
@@ -223,8 +233,16 @@ mod tests {
     fn errors_do_not_repeat_credentials() {
         let mut headers = HeaderMap::new();
         headers.insert("x-amz-security-token", "session-token".parse().unwrap());
-        let secrets = secrets_of(&"https://h/?sig=signature".parse().unwrap(), &headers);
-        let error = "<Code>C</Code><Message>session-token signature</Message><Bytes>73 65</Bytes>";
-        assert_eq!(without_secrets(error, &secrets), b"<Code>C</Code><Message>*** ***</Message>");
+        let secrets = secrets_of(
+            &"https://h/?sig=signature".parse().unwrap(),
+            &headers,
+            b"a=b&client_secret=word",
+        );
+        let error =
+            "<Code>C</Code><Message>session-token signature word</Message><Bytes>73 65</Bytes>";
+        assert_eq!(
+            without_secrets(error, &secrets),
+            b"<Code>C</Code><Message>*** *** ***</Message>"
+        );
     }
 }

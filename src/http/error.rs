@@ -206,9 +206,9 @@ fn transport_hint(kind: TransportKind) -> Option<&'static str> {
         TransportKind::Cut => {
             Some("try again later; if it keeps failing, check proxies and firewalls")
         }
-        TransportKind::ClientCertificate => {
-            Some("use one with `--client-cert PEM` and `--client-key PEM`")
-        }
+        TransportKind::ClientCertificate => Some(
+            "use one with `--client-cert PEM` and `--client-key PEM`; a server that you did not name also needs `--allow-host HOST`",
+        ),
         TransportKind::UnusualCertificate => Some(
             "install a certificate on the server that is not a CA certificate; to create a self-signed one, run `openssl req -x509` with `-addext basicConstraints=CA:FALSE`",
         ),

@@ -218,9 +218,22 @@ async fn send(
         sending = sending.body(request.content.body());
     }
     let sending = sending.send();
-    let response = receive(sending, url, TransportKind::Stalled, limit).await?;
+    let mut response = receive(sending, url, TransportKind::Stalled, limit).await?;
+    if let Some(token) = token {
+        mask(response.headers_mut(), token);
+    }
     log_head(&response, url);
     Ok(response)
+}
+
+/// Masks a token in the headers that messages may quote.
+fn mask(headers: &mut HeaderMap, token: &Secret) {
+    for (_, value) in headers.iter_mut().filter(|(name, _)| SHOWN_HEADERS.contains(&name.as_str()))
+    {
+        if let Ok(masked) = token.masked_in(value.as_bytes().to_vec()).try_into() {
+            *value = masked;
+        }
+    }
 }
 
 fn bearer_header(token: &Secret) -> Result<HeaderValue, HttpError> {
@@ -259,7 +272,7 @@ pub(super) fn refuse_encoding(reply: &Reply) -> Result<(), HttpError> {
     Ok(())
 }
 
-/// The headers that help with debugging and cannot contain secrets.
+/// The headers that help with debugging and are not meant for secrets.
 const SHOWN_HEADERS: [&str; 12] = [
     "accept-ranges",
     "age",

@@ -98,6 +98,16 @@ async fn refuses_content_encoding() {
 }
 
 #[tokio::test]
+async fn token_that_a_header_repeats_is_masked() {
+    let server =
+        Server::start(|_, _| Reaction::answer(200, &["Content-Encoding: s3cret"], "")).await;
+    let token = crate::secret::Secret::new("s3cret");
+    let request = GetRequest { bearer: Some(&token), ..GetRequest::new(server.url("/"), CAP) };
+    let error = client().get(&request).await.unwrap_err().to_string();
+    assert!(error.contains("***") && !error.contains("s3cret"), "{error}");
+}
+
+#[tokio::test]
 async fn silent_server_is_left_after_the_stall_time_out() {
     let server = Server::start(|number, _| match number {
         0 => Reaction::raw("").then_hang(),
