@@ -1,14 +1,20 @@
 //! The command with which git runs ssh.
 //!
-//! Attack and answer: *a server that others name, and a user whose settings forward the agent or give a
-//! password to all hosts*: the server could log in elsewhere as the user, so both are turned off.
+//! Attacks and answers, for a server that others name:
+//! - *settings that forward the agent or give a password to all hosts*: the server could log in elsewhere as
+//!   the user, so both are turned off;
+//! - *a script or another program in place of `ssh`*, which may not pass these options on: plain `ssh` runs.
 
 use std::path::Path;
 
 use super::git_access::GitAccess;
 
-/// Keeps the agent, the display, Kerberos tickets, ports and passwords on this machine.
-const NO_FORWARDING: &str = " -a -x -k -o ClearAllForwardings=yes -o PasswordAuthentication=no -o KbdInteractiveAuthentication=no";
+/// Keeps the agent, ports and passwords on this machine. Of two settings, ssh takes the first.
+const FIRST_OPTIONS: &str = " -o ForwardAgent=no -o ClearAllForwardings=yes -o PasswordAuthentication=no -o KbdInteractiveAuthentication=no";
+/// Keeps the agent, the display and Kerberos tickets on this machine. Of two flags, ssh takes the last.
+const LAST_OPTIONS: &str = " -a -x -k";
+
+const QUOTES: [char; 2] = ['"', '\''];
 
 /// The user's variables that name a program for ssh.
 #[derive(Debug, Clone, Default)]
@@ -32,17 +38,37 @@ impl SshVariables {
             GitAccess::Guest(_) => (None, true),
         };
         let mut command = users.unwrap_or_else(|| "ssh".to_owned());
-        let is_restricted = is_restricted && is_openssh(&command);
-        command.extend(is_restricted.then_some(NO_FORWARDING));
+        if is_restricted {
+            let (program, arguments) = openssh_call(&command).unwrap_or_else(|| {
+                log::warn!(
+                    "using plain `ssh` for servers that you did not name; to use your own ssh command, add `--allow-host HOST`"
+                );
+                ("ssh", "")
+            });
+            command = [program, FIRST_OPTIONS, arguments, LAST_OPTIONS].concat();
+        }
         command.extend(key.map(|key| format!(" -i {}", quoted(&key.to_string_lossy()))));
         (is_restricted || key.is_some()).then_some(command)
     }
 }
 
-/// Whether a command takes the options of OpenSSH. Variables or other programs may come before it.
-fn is_openssh(command: &str) -> bool {
-    let mut words = command.split(|c: char| c.is_whitespace() || "\"'`();&|".contains(c));
-    words.any(|word| Path::new(word).file_stem().is_some_and(|it| it == "ssh"))
+/// Splits a command before its arguments, if it does nothing but run `ssh`. It may set and use variables.
+fn openssh_call(command: &str) -> Option<(&str, &str)> {
+    let is_variable = |rest: &str| rest.trim_start_matches('{').starts_with(char::is_alphabetic);
+    let is_simple = !command.contains(|c: char| c.is_control() || ";&|<>()#`".contains(c))
+        && command.split('$').skip(1).all(is_variable);
+    let mut rest = command.trim_start();
+    while let Some((word, after)) = rest.split_once(' ')
+        && (word == "env" || (word.contains('=') && !word.contains(QUOTES)))
+    {
+        rest = after.trim_start();
+    }
+    let (program, arguments) = match rest.strip_prefix(QUOTES) {
+        Some(in_quotes) => in_quotes.split_once(&rest[..1])?,
+        None => rest.split_at(rest.find(' ').unwrap_or(rest.len())),
+    };
+    let is_ssh = Path::new(program).file_name().is_some_and(|it| it == "ssh" || it == "ssh.exe");
+    (is_simple && is_ssh).then(|| command.split_at(command.len() - arguments.len()))
 }
 
 fn quoted(word: &str) -> String {
@@ -57,20 +83,39 @@ mod tests {
     fn nothing_is_forwarded_to_servers_of_others() {
         let owned = |text: Option<&str>| text.map(str::to_owned);
         for (command, setting, program, key, expected) in [
-            (None, None, None, None, Some("ssh OFF")),
-            (Some("ssh -A"), Some("other"), None, None, Some("ssh -A OFF")),
-            (None, Some("/bin/ssh -i k"), Some("other"), None, Some("/bin/ssh -i k OFF")),
-            (None, None, Some("/a b/ssh"), None, Some("'/a b/ssh' OFF")),
-            (None, Some("A=b env ssh"), None, None, Some("A=b env ssh OFF")),
-            (None, Some("$(which ssh)"), None, None, Some("$(which ssh) OFF")),
-            (None, Some("plink"), None, None, None),
-            (None, Some("plink"), None, Some("/k"), Some("ssh OFF -i '/k'")),
+            (None, None, None, None, "ssh FIRST LAST"),
+            (Some("ssh -A"), Some("other"), None, None, "ssh FIRST -A LAST"),
+            (None, Some("/bin/ssh -i $K"), Some("other"), None, "/bin/ssh FIRST -i $K LAST"),
+            (None, None, Some("/a b/ssh"), None, "'/a b/ssh' FIRST LAST"),
+            (None, Some("A=b env ssh"), None, None, "A=b env ssh FIRST LAST"),
+            (None, Some("plink"), None, Some("/k"), "ssh FIRST LAST -i '/k'"),
         ] {
             let ssh = SshVariables { command: owned(command), program: owned(program) };
             let access = GitAccess::OfThisHost { ssh_command: owned(setting) };
             let got = ssh.command_for(&access, key.map(Path::new));
-            assert_eq!(got.map(|it| it.replace(NO_FORWARDING, " OFF")).as_deref(), expected);
+            let got = got.unwrap().replace(FIRST_OPTIONS, " FIRST");
+            assert_eq!(got.replace(LAST_OPTIONS, " LAST"), expected);
             assert_eq!(ssh.command_for(&GitAccess::UsersToThisServer, None), None);
+        }
+    }
+
+    #[test]
+    fn commands_that_may_drop_options_do_not_run_for_servers_of_others() {
+        for command in [
+            "plink",
+            "my-ssh",
+            "ssh.sh",
+            "sshpass -p word ssh",
+            "ssh \"$@\"",
+            "ssh ${1}",
+            "ssh -i k #",
+            "ssh; true",
+            "ssh\ntrue",
+            "${SSH:-ssh}",
+            "$(which ssh)",
+            "ssh</dev/stdin",
+        ] {
+            assert_eq!(openssh_call(command), None, "{command}");
         }
     }
 }
