@@ -218,12 +218,14 @@ fn a_full_commit_is_never_a_branch_or_tag_of_that_name() {
     repository.commit([("main.tf", "# evil\n")], "v2");
     git(&repository.work, &["branch", "--move", &good]);
     git(&repository.work, &["branch", "v1-stays", &good]);
+    git(&repository.work, &["tag", &format!("v1-0-g{good}"), "v2"]);
     let url = format!("git::file://{}", repository.work.display());
     let upper = good.to_uppercase();
     for (root, query) in [
         ("a", format!("?ref={good}")),
         ("b", format!("?ref={upper}")),
         ("c", format!("?ref={good}&depth=1")),
+        ("d", format!("?ref=v1-0-g{good}")),
     ] {
         scene.root(root, [("x", &format!("{url}{query}"))]);
         scene.install(root, ["--no-cache"]).expect_code(0);

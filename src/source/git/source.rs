@@ -101,7 +101,7 @@ impl GitSource {
         }
         // Git would take a branch that is named like the id.
         let start = reference.as_deref().and_then(|it| it.split_once(['~', '^', '@', ':']));
-        if start.is_some_and(|(start, _)| start.to_ascii_lowercase().parse::<CommitId>().is_ok()) {
+        if start.is_some_and(|(start, _)| pinned_commit(start).is_some()) {
             return Err(refused("its ref is a commit id with a suffix; use the id alone"));
         }
         let has_control = |it: &String| it.contains(char::is_control);
@@ -132,7 +132,7 @@ impl GitSource {
 
     /// The commit, if the source names a full one. Branches and tags with that name are ignored.
     pub fn commit(&self) -> Option<CommitId> {
-        self.reference.as_ref()?.to_ascii_lowercase().parse().ok()
+        pinned_commit(self.reference.as_ref()?)
     }
 
     /// Whether the ref may depend on this tag, as `refs/tags/v1` and `v1~2` depend on `v1`.
@@ -164,7 +164,9 @@ impl GitSource {
 
     /// Like [`GitSource::address`], but as a URL.
     pub(super) fn asked_url(&self) -> Option<Url> {
-        let asked = self.asked_at.as_deref().and_then(|it| Url::parse(it).ok());
+        // For git, `https:/HOST` is a path on the ssh server `https`.
+        let asked = self.asked_at.as_deref().filter(|it| it.contains("://"));
+        let asked = asked.and_then(|it| Url::parse(it).ok());
         asked.filter(Url::has_host).or_else(|| Url::parse(&self.url).ok())
     }
 
@@ -224,6 +226,11 @@ impl GitSource {
     }
 }
 
+/// The commit whose full id is this name, or ends it as in the output of `git describe`: `NAME-gID`.
+pub(super) fn pinned_commit(name: &str) -> Option<CommitId> {
+    name.rsplit("-g").next()?.to_ascii_lowercase().parse().ok()
+}
+
 /// Separates the credentials from a URL.
 pub(super) fn without_login(address: &str) -> Result<(String, Option<GitLogin>), ModuleFetchError> {
     let (scheme, rest) = address
@@ -234,15 +241,16 @@ pub(super) fn without_login(address: &str) -> Result<(String, Option<GitLogin>),
     if address.contains(char::is_control) {
         return Err(refused("its URL contains control characters"));
     }
+    let (is_on_disk, is_web) = (scheme == "file", scheme.starts_with("http"));
+    // Git and URL parsers skip more slashes before a web server, and its login.
+    let rest = if is_web { rest.trim_start_matches('/') } else { rest };
     let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
-    let is_on_disk = scheme == "file";
     if !is_on_disk && decoded(path)?.split(['/', '\\']).any(|part| part == "..") {
         return Err(refused(
             "its path contains `..`, which could escape a URL prefix in your git settings",
         ));
     }
     refuse_brackets(path)?;
-    let is_web = scheme.starts_with("http");
     if !(is_on_disk || is_web || is_plain(authority)) {
         return Err(refused(
             "its user or host contains characters that ssh could interpret as commands",
@@ -441,6 +449,7 @@ mod tests {
         };
         for (url, expected, found) in [
             ("https://ci:p%2Fw@h:8443/a", "https://h:8443/a", login("ci", Some("p/w"))),
+            ("https:///ci:pw@h:8443/a", "https://h:8443/a", login("ci", Some("pw"))),
             ("https://ci@h:8443/a", "https://h:8443/a", login("ci", None)),
             ("ssh://git:pw@h/a", "ssh://git@h/a", None),
             ("HTTPS://h/a", "https://h/a", None),
@@ -460,7 +469,9 @@ mod tests {
         let named = |query: &str| parsed(&format!("https://h/a.git{query}")).unwrap().commit();
         assert_eq!(named(&format!("?ref={COMMIT}")).unwrap().to_string(), COMMIT);
         let upper = "ABCDEF1111".repeat(4);
-        assert!(named(&format!("?ref={upper}")).is_some());
+        for name in [&upper, &format!("v1-0-g{COMMIT}"), &format!("a/b-g{COMMIT}")] {
+            assert!(named(&format!("?ref={name}")).is_some(), "{name}");
+        }
         for query in ["?ref=1111111", "?ref=main", ""] {
             assert_eq!(named(query), None);
         }

@@ -3,8 +3,8 @@
 use url::Url;
 
 use super::command::{GitProgram, Input, Reach, Workspace};
-use super::git_access::ALIAS;
-use super::source::GitSource;
+use super::git_access::{ALIAS, is_web};
+use super::source::{GitSource, without_login};
 use crate::http::place_of;
 use crate::source::ModuleFetchError;
 
@@ -90,9 +90,17 @@ impl UserSettings {
         // This form names the program that git would use for the URL anyway.
         let url = base.strip_prefix("https::").or_else(|| base.strip_prefix("http::"));
         let base = url.filter(|url| url.starts_with("http")).unwrap_or(base);
+        // For git, a backslash can be part of a login. For a URL parser, it ends the host.
+        let login = base.rfind('@').filter(|_| is_web(base));
+        let (login, after) = base.split_at(login.unwrap_or(0));
+        let base = login.replace('\\', "%5C") + after;
         let address = format!("{base}{rest}");
+        if !login.is_empty() {
+            // Git would pass a login that cannot be taken out of the address as an argument.
+            without_login(&address)?;
+        }
         let server = |text: &str| place_of(&Url::parse(text).ok()?);
-        Ok(Some(Replacement { names_server: server(base) == server(&address), address }))
+        Ok(Some(Replacement { names_server: server(&base) == server(&address), address }))
     }
 }
 
@@ -144,6 +152,18 @@ mod tests {
             let replaced = settings.replace(address).unwrap().unwrap();
             assert_eq!((&*replaced.address, replaced.names_server), expected);
         }
+    }
+
+    #[test]
+    fn logins_in_replacements_are_read_as_git_reads_them() {
+        let replace = |base: &str| {
+            let settings = UserSettings(format!("url.{base}.insteadof\nhttps://\0"));
+            let replaced = settings.replace("https://h/a").ok()??;
+            Some((replaced.address, replaced.names_server))
+        };
+        let address = "https://CORP%5Cu:p%5Cw@h/a".to_owned();
+        assert_eq!(replace(r"https://CORP\u:p\w@"), Some((address, false)));
+        assert_eq!(replace("https://u:p/w@"), None);
     }
 
     #[test]
