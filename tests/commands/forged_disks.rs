@@ -209,16 +209,10 @@ fn disk_cannot_use_a_short_id_to_change_what_a_ref_means() {
         let scene = mirror_modules::scene();
         let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
         let dir = scene.cx.path("vpc");
-        let head = || fs::read_to_string(dir.join(".git/refs/heads/main")).unwrap();
-        let good = head();
-        fs::write(dir.join("main.tf"), "# evil\n").unwrap();
-        commit(&dir);
-        let evil = head();
-        let (good, evil) = (good.trim(), evil.trim());
+        let [good, evil] = &with_evil_commit(&dir);
         let (name, target) = if is_branch_known { (&evil[..7], good) } else { (&good[..7], evil) };
         scene.cx.write("root/main.tf", call("vpc", &source));
         let fill = |to| scene.run(["mirror", "--no-cache", "--to", to, "--root", "root"]);
-        git(&dir, &["update-ref", "refs/heads/main", good]);
         if is_branch_known {
             git(&dir, &["branch", name, target]);
         }
@@ -231,6 +225,118 @@ fn disk_cannot_use_a_short_id_to_change_what_a_ref_means() {
         let refs = scene.cx.read("far/git/git.example.test/vpc.git/info/refs");
         assert_eq!(refs.contains(&format!("refs/heads/{name}")), is_branch_known, "{refs}");
     }
+}
+
+/// A repository with a commit that only `refs/evil` leads to; the ids of `main` and of that commit.
+fn with_evil_commit(dir: &Path) -> [String; 2] {
+    let head = || fs::read_to_string(dir.join(".git/refs/heads/main")).unwrap().trim().to_owned();
+    let good = head();
+    fs::write(dir.join("main.tf"), "# evil\n").unwrap();
+    commit(dir);
+    let evil = head();
+    git(dir, &["update-ref", "refs/evil", &evil]);
+    git(dir, &["update-ref", "refs/heads/main", &good]);
+    [good, evil]
+}
+
+#[test]
+fn disk_brings_nothing_that_git_prefers_to_a_known_name() {
+    let scene = mirror_modules::scene();
+    let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+    let dir = scene.cx.path("vpc");
+    let [good, evil] = with_evil_commit(&dir);
+    scene.cx.write("root/main.tf", call("vpc", &source));
+    let fill = |to| scene.run(["mirror", "--no-cache", "--to", to, "--root", "root"]);
+    for (known, new) in [
+        ("refs/tags/tags/v4", "refs/tags/v4"),
+        ("refs/heads/origin/dev", "refs/heads/dev"),
+        (&format!("refs/heads/fix-g{}", &evil[..6]), "refs/heads/docs"),
+    ] {
+        git(&dir, &["update-ref", known, &good]);
+        fill("far").expect_code(0);
+        git(&dir, &["update-ref", new, &evil]);
+        fill("disk").expect_code(0);
+        let outcome = bring(&scene, &[]).expect_code(10);
+        let name = known.splitn(3, '/').last().unwrap();
+        assert!(outcome.stderr.contains(&format!("in place of `{name}`")), "{outcome}");
+        // A mirror that began with both names is like their origin.
+        let reset = |mirror| fs::remove_dir_all(scene.cx.work().join(mirror)).unwrap();
+        reset("far");
+        for _ in 0..2 {
+            bring(&scene, &[]).expect_code(0);
+        }
+        for (mirror, name) in [("far", known), ("disk", new)] {
+            reset(mirror);
+            git(&dir, &["update-ref", "-d", name]);
+        }
+    }
+}
+
+/// Adds the branches `one` and `two`, whose commits have the same short id, and returns that id.
+fn with_twin_commits(dir: &Path) -> String {
+    use sha1::{Digest as _, Sha1};
+
+    let tree = super::module_scene::git(dir, &["rev-parse", "main^{tree}"]);
+    let text = |number: u32| {
+        let by = "a <a@a> 1 +0000";
+        format!("tree {}\nauthor {by}\ncommitter {by}\n\n{number}\n", tree.trim())
+    };
+    let mut seen = std::collections::HashMap::new();
+    let twins = (0..u32::MAX).find_map(|number| {
+        let id = Sha1::digest(format!("commit {}\0{}", text(number).len(), text(number)));
+        Some([seen.insert((id[0], id[1], id[2], id[3] >> 4), number)?, number])
+    });
+    let ids = ["one", "two"].into_iter().zip(twins.unwrap()).map(|(branch, number)| {
+        fs::write(dir.join(".git/twin"), text(number)).unwrap();
+        let id = super::module_scene::git(dir, &["hash-object", "-w", "-tcommit", ".git/twin"]);
+        git(dir, &["branch", branch, id.trim()]);
+        id[..7].to_owned()
+    });
+    ids.collect::<Vec<_>>().remove(0)
+}
+
+#[test]
+fn nothing_takes_the_place_of_an_ambiguous_id() {
+    let scene = mirror_modules::scene();
+    let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+    let dir = scene.cx.path("vpc");
+    let id = with_twin_commits(&dir);
+    scene.cx.write("root/main.tf", call("vpc", &source));
+    let fill = |to| scene.run(["mirror", "--no-cache", "--to", to, "--root", "root"]);
+    let described = format!("v1-0-g{id}");
+    fill("far").expect_code(0);
+    git(&dir, &["branch", &described]);
+    fill("disk").expect_code(0);
+    let outcome = bring(&scene, &[]).expect_code(0);
+    assert!(outcome.stderr.contains(&format!("change `refs/heads/{described}`")), "{outcome}");
+    // The other way round, only the mirror has the branch.
+    let check = ["--offline", "mirror", "--from", "far", "--to", "disk", "--check"];
+    let outcome = scene.cx.run(check).expect_code(10);
+    assert!(outcome.stderr.contains(&described), "{outcome}");
+
+    fs::write(dir.join(&id), "").unwrap();
+    commit(&dir);
+    fill("disk").expect_code(0);
+    let outcome = bring(&scene, &[]).expect_code(10);
+    assert!(outcome.stderr.contains(&format!("in place of `{id}`")), "{outcome}");
+}
+
+#[test]
+fn check_fails_if_only_the_mirror_has_a_commit_that_hides_a_branch() {
+    let scene = mirror_modules::scene();
+    let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+    let dir = scene.cx.path("vpc");
+    let [good, evil] = with_evil_commit(&dir);
+    let name = &evil[..6];
+    git(&dir, &["branch", name, &good]);
+    git(&dir, &["branch", "docs", &evil]);
+    scene.cx.write("root/main.tf", call("vpc", &format!("{source}?ref={name}")));
+    let check = || scene.run(["mirror", "--check", "--to", "far", "--root", "root"]);
+    check().expect_code(0);
+    check().expect_code(0);
+    git(&dir, &["branch", "-D", "docs"]);
+    let outcome = check().expect_code(10);
+    assert!(outcome.stderr.contains(&format!("`{name}`")), "{outcome}");
 }
 
 #[test]
@@ -246,6 +352,28 @@ fn check_fails_if_a_tag_differs_from_that_on_the_disk() {
     scene.run(["mirror", "--no-cache", "--to", "far", "--root", "root"]).expect_code(0);
     let outcome = bring(&scene, &["--check"]).expect_code(10);
     assert!(outcome.stderr.contains("the tag `v1` has moved"), "{outcome}");
+}
+
+#[test]
+fn check_fails_if_only_the_mirror_has_a_tag_that_hides_a_commit_or_a_branch() {
+    let scene = mirror_modules::scene();
+    let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+    scene.cx.write("root/main.tf", call("vpc", &source));
+    let fill = |to: &str| scene.run(["mirror", "--no-cache", "--to", to, "--root", "root"]);
+    let dir = scene.cx.path("vpc");
+    let [good, evil] = with_evil_commit(&dir);
+    fill("disk").expect_code(0);
+    git(&dir, &["tag", "v2", &evil]);
+    for (tag, target, code) in
+        [(&good[..8], "main", 0), (&good[..8], "v2", 10), ("origin/main", "v2", 10)]
+    {
+        git(&dir, &["tag", tag, target]);
+        fill("far").expect_code(0);
+        git(&dir, &["tag", "--delete", tag]);
+        let outcome = bring(&scene, &["--check"]).expect_code(code);
+        assert_eq!(outcome.stderr.contains(&format!("`{tag}`")), code != 0, "{outcome}");
+        fs::remove_dir_all(scene.cx.work().join("far")).unwrap();
+    }
 }
 
 #[test]

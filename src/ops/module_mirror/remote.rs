@@ -329,9 +329,9 @@ impl Packages<'_> {
                 masked_url(&part.source.url)
             ));
         }
-        for tag in &update.conflicting_tags {
+        for name in &update.conflicts {
             self.reporter.warning(&format!(
-                "the new tag `{tag}` in `{}` conflicts with a branch, tag or commit in the mirror, which keeps what it has",
+                "`{name}` in `{}` conflicts with a branch, tag or commit in the mirror, which keeps what it has",
                 masked_url(&part.source.url)
             ));
         }

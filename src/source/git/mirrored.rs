@@ -4,22 +4,19 @@
 //! The new state is created in a private repository, so that a caller can refuse it before any of
 //! it is served. Tags that moved at the origin keep their old commits.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use super::checkout::CheckoutPart;
 use super::command::{GitProgram, Input, Reach};
 use super::effort::Effort;
+use super::names::Shadowed;
 use super::refs::Refs;
 use super::repository::{Repository, no_such_ref, remote_refs};
 use super::served::ServedRepository;
 use super::source::GitSource;
 use crate::document::CommitId;
-use crate::failure::ExitCode;
 use crate::source::ModuleFetchError;
-
-/// Other names of the default branch in a clone.
-const DEFAULT_BRANCH: [&str; 2] = ["origin", "origin/HEAD"];
 
 /// Whether an update changed a repository.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -61,11 +58,13 @@ pub struct RepositoryUpdate {
     pub change: RepositoryChange,
     /// Tags that moved at the origin.
     pub moved_tags: Vec<String>,
-    /// New tags that the mirror cannot have, see [`ModuleFetchError::ConflictingTag`].
-    pub conflicting_tags: Vec<String>,
+    /// Other names that differ at the origin, see [`ModuleFetchError::ConflictingName`].
+    pub conflicts: Vec<String>,
     refs: Refs,
     /// What the mirror had; `None` if it had no such repository.
     before: Option<Refs>,
+    /// The names there that git already took for something else.
+    shadowed: Shadowed,
     /// The files that the mirror had.
     old: BTreeSet<PathBuf>,
     state: MirrorState,
@@ -148,9 +147,10 @@ impl GitProgram {
                     commit,
                     change: RepositoryChange::Kept,
                     moved_tags: Vec::new(),
-                    conflicting_tags: Vec::new(),
+                    conflicts: Vec::new(),
                     refs: present.refs,
                     before: refs,
+                    shadowed: Shadowed::new(),
                     old,
                     state,
                 })
@@ -210,9 +210,10 @@ impl GitProgram {
             commit,
             change: RepositoryChange::Fetched,
             moved_tags: Vec::new(),
-            conflicting_tags: Vec::new(),
+            conflicts: Vec::new(),
             refs,
             before: before.cloned(),
+            shadowed: Shadowed::new(),
             old,
             state: MirrorState::Lost,
         })
@@ -227,8 +228,9 @@ impl GitProgram {
         requests: Requests,
     ) -> Result<RepositoryUpdate, ModuleFetchError> {
         let before = present.refs.clone();
+        let shadowed = present.repository.shadowed(&before).await?;
         let mut trail = self.trail(&part.source).await?;
-        let (commit, moved_tags, conflicting_tags) = loop {
+        let (commit, moved_tags, conflicts) = loop {
             let part = part.asked_by(trail.source());
             let workspace = &mut present.repository.workspace;
             self.prepare(workspace, &part.source).await?;
@@ -237,6 +239,10 @@ impl GitProgram {
                 Err(error) => trail.go_on(error).await?,
             }
         };
+        if present.refs != before {
+            let is_known = |name: &str| before.has_tag(name) && !shadowed.contains_key(name);
+            present.repository.refuse_shadowed(&present.refs, is_known).await?;
+        }
         let change =
             if present.refs == before { RepositoryChange::Kept } else { RepositoryChange::Fetched };
         Ok(RepositoryUpdate {
@@ -244,9 +250,10 @@ impl GitProgram {
             commit,
             change,
             moved_tags,
-            conflicting_tags,
+            conflicts,
             refs: present.refs,
             before: Some(before),
+            shadowed,
             old,
             state: MirrorState::Behind,
         })
@@ -254,7 +261,7 @@ impl GitProgram {
 }
 
 impl Present {
-    /// Fetches what this repository lacks. Returns the commit of `part`, the tags that moved and the new ones
+    /// Fetches what this repository lacks. Returns the commit of `part`, the tags that moved, and other names
     /// that conflict with what is here.
     async fn extend(
         &mut self,
@@ -269,9 +276,9 @@ impl Present {
         if let Some(tag) = moved_tags.iter().find(is_wanted) {
             return Err(ModuleFetchError::MovedTag { tag: tag.clone() });
         }
-        let conflicting = repository.conflicting_tags(&self.refs, &origin).await?;
+        let mut conflicting = repository.conflicting_tags(&self.refs, &origin).await?;
         if let Some(tag) = conflicting.iter().find(is_wanted) {
-            return Err(ModuleFetchError::ConflictingTag { tag: tag.clone() });
+            return Err(ModuleFetchError::ConflictingName { name: tag.clone() });
         }
         let refused = moved_tags.iter().chain(&conflicting).cloned().collect();
         let missing = self.refs.missing(&origin, &refused);
@@ -283,11 +290,22 @@ impl Present {
         self.refs.head = origin.head.clone().or(self.refs.head.take());
         repository.head.clone_from(&self.refs.head);
         let commit = repository.commit(part).await?;
-        if let (Some(name), Requests::Confirming) = (&source.reference, requests) {
-            let at_origin = repository.find_without(source, &self.refs.unknown_to(&origin)).await?;
-            if at_origin.ok_or_else(|| no_such_ref(source))? != commit {
-                return Err(ModuleFetchError::MovedTag { tag: name.clone() });
+        if requests >= Requests::Always {
+            let unknown = self.refs.unknown_to(&origin);
+            let (at_origin, mut planted) = repository.without(&unknown, source).await?;
+            planted.append(&mut repository.short_ids_of_others(&unknown).await?);
+            for (name, other) in repository.shadowed(&self.refs).await? {
+                if !repository.is_in_history(&other, &origin).await? {
+                    planted.push(name);
+                }
             }
+            if let (Some(name), Requests::Confirming) = (&source.reference, requests)
+                && (at_origin.ok_or_else(|| no_such_ref(source))? != commit
+                    || planted.iter().any(|name| source.may_name(name)))
+            {
+                return Err(ModuleFetchError::ConflictingName { name: name.clone() });
+            }
+            conflicting.append(&mut planted);
         }
         Ok((commit, moved_tags, conflicting))
     }
@@ -307,13 +325,20 @@ impl RepositoryUpdate {
         let Some(known) = self.before.clone() else {
             return Ok(Vec::new());
         };
+        let offered = self.refs.clone();
         let mut refused = self.refs.remove_ambiguous(&known);
-        refused.append(&mut self.remove_short_ids(&known).await?);
+        for name in self.repository.short_ids_of_others(&self.refs.unknown_to(&known)).await? {
+            self.refs.remove(&name);
+            refused.push(name);
+        }
+        self.repository.forget(offered.unknown_to(&self.refs).objects_in_clone().keys()).await?;
         refused.append(&mut self.moved_tags);
-        refused.append(&mut self.conflicting_tags);
+        refused.append(&mut self.conflicts);
         if self.state != MirrorState::Lost {
             self.refs.restore(&known);
         }
+        let is_known = |name: &str| known.has_name(name) && !self.shadowed.contains_key(name);
+        self.repository.refuse_shadowed(&self.refs, is_known).await?;
         for (branch, [before, after]) in self.refs.changed_branches(&known) {
             // Commits that only the mirror has.
             let exclude = format!("^{after}");
@@ -331,36 +356,13 @@ impl RepositoryUpdate {
             self.refs.head.clone_from(&known.head);
             refused.push("HEAD".to_owned());
         }
+        if let Some(head) = self.refs.head_commit() {
+            self.repository.refuse_files_named_like_ids(&head).await?;
+        }
         if !refused.is_empty() {
             self.state = self.state.max(MirrorState::Behind);
         }
         Ok(refused)
-    }
-
-    /// Anyone can make a commit with the same short id as another, or as the name of a branch. Git then
-    /// takes a name in place of an ambiguous id, and an id in place of a branch. So this removes and returns
-    /// new names that are short ids of other commits, and fails if a new commit hides a `known` branch.
-    async fn remove_short_ids(&mut self, known: &Refs) -> Result<Vec<String>, ModuleFetchError> {
-        let mut removed = Vec::new();
-        for (name, short, commit) in self.refs.named_like_commits() {
-            if known.has_tag(&short) {
-                continue;
-            }
-            let mut others = self.repository.commits_with_id(&short).await?;
-            others.retain(|other| *other != commit);
-            if others.is_empty() {
-                continue;
-            }
-            if !known.has(&name) {
-                self.refs.remove(&name);
-                removed.push(name);
-            } else if !self.repository.are_in_history(&others, known).await? {
-                let error = format!("git would take a new commit in place of the branch `{short}`");
-                let hint = "to accept the commit, first delete the repository from the mirror";
-                return Err(ExitCode::Verification.error(error).hint(hint).into());
-            }
-        }
-        Ok(removed)
     }
 
     /// Writes the new state to the mirrored repository `served`.
@@ -384,83 +386,6 @@ impl RepositoryUpdate {
 }
 
 impl Repository {
-    /// The new tags of `origin` that git would prefer to what their names mean here, such as a short commit
-    /// or `origin/BRANCH`, or cannot have beside `known` ones.
-    async fn conflicting_tags(
-        &self,
-        known: &Refs,
-        origin: &Refs,
-    ) -> Result<Vec<String>, ModuleFetchError> {
-        let tags = known.new_tags(origin);
-        if tags.is_empty() {
-            return Ok(Vec::new());
-        }
-        let lines = tags.iter().map(|tag| format!("{tag}^{{commit}}\n"));
-        let input = Input::Text(lines.collect());
-        let arguments = ["cat-file", "--batch-check"];
-        let found = self.workspace.git(Reach::Local, &arguments, input).await?;
-        let found = String::from_utf8_lossy(&found).into_owned();
-        // Other lines repeat the name, which has no space, and say why it means nothing.
-        let has_meaning = found.lines().map(|line| line.contains(" commit "));
-        let conflicting = tags.into_iter().zip(has_meaning).filter(|(tag, has_meaning)| {
-            *has_meaning || DEFAULT_BRANCH.contains(tag) || known.blocks_tag(tag)
-        });
-        Ok(conflicting.map(|(tag, _)| tag.to_owned()).collect())
-    }
-
-    /// The commits that a short id can mean, also through tag objects.
-    async fn commits_with_id(&self, short: &str) -> Result<Vec<CommitId>, ModuleFetchError> {
-        let arguments = ["rev-parse", &format!("--disambiguate={short}")];
-        let objects = self.workspace.git(Reach::Local, &arguments, Input::Nothing).await?;
-        let input = Input::Text(String::from_utf8_lossy(&objects).replace('\n', "^{commit}\n"));
-        let arguments = ["cat-file", "--batch-check=%(objectname)"];
-        let found = self.workspace.git(Reach::Local, &arguments, input).await?;
-        Ok(String::from_utf8_lossy(&found).lines().filter_map(|it| it.parse().ok()).collect())
-    }
-
-    /// Whether all `commits` are in the history of the branches and tags in `refs`.
-    async fn are_in_history(
-        &self,
-        commits: &[CommitId],
-        refs: &Refs,
-    ) -> Result<bool, ModuleFetchError> {
-        let lines = commits.iter().map(|it| format!("{it}\n"));
-        let lines = lines.chain(refs.commits().map(|it| format!("^{it}\n")));
-        let arguments = ["rev-list", "--max-count=1", "--ignore-missing", "--stdin"];
-        let new =
-            self.workspace.git(Reach::Local, &arguments, Input::Text(lines.collect())).await?;
-        Ok(new.is_empty())
-    }
-
-    /// The commit of `source` if these names did not exist. Git prefers a name to a short commit.
-    async fn find_without(
-        &self,
-        source: &GitSource,
-        names: &BTreeMap<String, CommitId>,
-    ) -> Result<Option<CommitId>, ModuleFetchError> {
-        self.forget(names.keys()).await?;
-        let found = self.find(source).await?;
-        self.change_refs(names.iter().map(|(name, id)| format!("create {name} {id}\n")).collect())
-            .await?;
-        Ok(found)
-    }
-
-    /// Removes names, so that others can take their place.
-    async fn forget(
-        &self,
-        names: impl IntoIterator<Item = &String>,
-    ) -> Result<(), ModuleFetchError> {
-        self.change_refs(names.into_iter().map(|name| format!("delete {name}\n")).collect()).await
-    }
-
-    async fn change_refs(&self, lines: Vec<String>) -> Result<(), ModuleFetchError> {
-        if lines.is_empty() {
-            return Ok(());
-        }
-        let input = Input::Text(lines.concat());
-        self.workspace.git(Reach::Local, &["update-ref", "--stdin"], input).await.map(drop)
-    }
-
     async fn refs(&self) -> Result<Refs, ModuleFetchError> {
         let arguments = ["show-ref", "--dereference"];
         let shown = self.workspace.git(Reach::Local, &arguments, Input::Nothing);

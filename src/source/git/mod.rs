@@ -12,6 +12,7 @@ mod examined;
 mod git_access;
 mod lfs;
 mod mirrored;
+mod names;
 mod on_disk;
 mod refs;
 mod repository;

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::source::GitSource;
+use super::source::{GitSource, pinned_commit};
 use crate::document::CommitId;
 use crate::version::ModuleVersion;
 
@@ -113,20 +113,24 @@ impl Refs {
     /// The commit that a clone would check out, if it is unambiguous. Only git can resolve short
     /// commits, and names that are both a branch and a tag.
     pub(super) fn commit_of(&self, source: &GitSource) -> Option<CommitId> {
-        let commit = |kind: &str, name: &str| {
-            let target = self.named.get(&format!("{kind}{name}"));
-            target.map(|target| target.commit().clone())
-        };
         let Some(reference) = &source.reference else {
-            return match self.head.as_ref()? {
-                Head::Branch(name) => commit(BRANCHES, name),
-                Head::Commit(commit) => Some(commit.clone()),
-            };
+            return self.head_commit();
         };
-        match (commit(BRANCHES, reference), commit(TAGS, reference)) {
+        match (self.commit(BRANCHES, reference), self.commit(TAGS, reference)) {
             (Some(commit), None) | (None, Some(commit)) => Some(commit),
             (None, None) | (Some(_), Some(_)) => None,
         }
+    }
+
+    pub(super) fn head_commit(&self) -> Option<CommitId> {
+        match self.head.as_ref()? {
+            Head::Branch(name) => self.commit(BRANCHES, name),
+            Head::Commit(commit) => Some(commit.clone()),
+        }
+    }
+
+    fn commit(&self, kind: &str, name: &str) -> Option<CommitId> {
+        self.named.get(&format!("{kind}{name}")).map(|target| target.commit().clone())
     }
 
     /// Whether the branch or tag of `source` exists.
@@ -175,10 +179,16 @@ impl Refs {
         replaced.map(|(_, branch)| format!("{BRANCHES_OF_CLONE}{branch}")).collect()
     }
 
-    /// The branches and tags that `origin` does not have, by their names in a clone, with their objects.
-    pub(super) fn unknown_to(&self, origin: &Self) -> BTreeMap<String, CommitId> {
-        let unknown = self.named.iter().filter(|(name, _)| !origin.named.contains_key(*name));
-        unknown.map(|(name, target)| (name_in_clone(name), target.object.clone())).collect()
+    /// The branches and tags that `origin` does not have.
+    pub(super) fn unknown_to(&self, origin: &Self) -> Self {
+        let mut named = self.named.clone();
+        named.retain(|name, _| !origin.has(name));
+        Self { head: None, named }
+    }
+
+    /// The objects of all branches and tags, by their names in a clone.
+    pub(super) fn objects_in_clone(&self) -> BTreeMap<String, &CommitId> {
+        self.named.iter().map(|(name, target)| (name_in_clone(name), &target.object)).collect()
     }
 
     /// Adds the `known` branches and tags that are missing.
@@ -206,18 +216,13 @@ impl Refs {
         names
     }
 
-    /// The branches and tags whose names can be short commit ids: the full name, the short one, and the commit.
-    pub(super) fn named_like_commits(&self) -> Vec<(String, String, CommitId)> {
-        const SHORTEST: usize = 4;
-        let found = self.named.iter().filter_map(|(name, target)| {
-            let short = name.strip_prefix(BRANCHES).or(name.strip_prefix(TAGS))?;
-            let is_id = short.len() >= SHORTEST && short.bytes().all(|it| it.is_ascii_hexdigit());
-            is_id.then(|| (name.clone(), short.to_owned(), target.commit().clone()))
-        });
-        found.collect()
+    /// The branches and tags whose names can be short commit ids: the full name, the id, and their commit.
+    pub(super) fn named_like_commits(&self) -> impl Iterator<Item = (&str, &str, &CommitId)> {
+        let named = self.named.iter();
+        named.filter_map(|(name, it)| Some((&**name, short_id(short_name(name)?)?, it.commit())))
     }
 
-    pub(super) fn has(&self, name: &str) -> bool {
+    fn has(&self, name: &str) -> bool {
         self.named.contains_key(name)
     }
 
@@ -225,9 +230,14 @@ impl Refs {
         self.named.remove(name);
     }
 
-    /// The commits of all branches and tags.
-    pub(super) fn commits(&self) -> impl Iterator<Item = &CommitId> {
-        self.named.values().map(Target::commit)
+    /// Whether there is a branch or tag with this short name.
+    pub(super) fn has_name(&self, name: &str) -> bool {
+        self.has_tag(name) || self.has(&format!("{BRANCHES}{name}"))
+    }
+
+    /// The short names of the branches and tags that clients may see, with their commits.
+    pub(super) fn commits_by_name(&self) -> impl Iterator<Item = (&str, &CommitId)> {
+        self.served().filter_map(|(name, target)| Some((short_name(name)?, target.commit())))
     }
 
     /// The `known` branches that lead elsewhere now, by their full names, with the old and the new commit.
@@ -300,7 +310,7 @@ impl Refs {
 
     /// Whether the git of clients could prefer this ref to the tag or commit with the same name.
     fn is_hidden(&self, name: &str) -> bool {
-        let is_commit = |name: &str| name.to_ascii_lowercase().parse::<CommitId>().is_ok();
+        let is_commit = |name: &str| pinned_commit(name).is_some();
         match name.strip_prefix(BRANCHES) {
             Some(branch) => self.has_tag(branch) || is_commit(branch),
             None => name.strip_prefix(TAGS).is_some_and(is_commit),
@@ -339,6 +349,17 @@ impl Refs {
     pub(super) fn packed_for_clone(&self) -> String {
         packed(self.named.iter(), name_in_clone)
     }
+}
+
+/// The short id that git may read in a name: all of it, or the end of `NAME-gID`. `~1` or the like may follow.
+pub(super) fn short_id(name: &str) -> Option<&str> {
+    const SHORTEST: usize = 4;
+    let id = name.split(['~', '^']).next()?.rsplit("-g").next()?;
+    (id.len() >= SHORTEST && id.bytes().all(|it| it.is_ascii_hexdigit())).then_some(id)
+}
+
+fn short_name(name: &str) -> Option<&str> {
+    name.strip_prefix(BRANCHES).or(name.strip_prefix(TAGS))
 }
 
 fn name_in_clone(name: &str) -> String {
@@ -465,7 +486,7 @@ mod tests {
 
     #[test]
     fn no_name_takes_the_place_of_a_commit() {
-        for id in ["a".repeat(40), "A".repeat(40), "a".repeat(64)] {
+        for id in ["a".repeat(40), "A".repeat(40), "a".repeat(64), format!("v1-0-g{ONE}")] {
             let (branch, tag) = (format!("{BRANCHES}{id}"), format!("{TAGS}{id}"));
             let of_head = refs(&[("ref:", &format!("{branch}\tHEAD")), (TWO, &branch)]);
             assert_eq!(of_head.head_text(), format!("{TWO}\n"));

@@ -81,9 +81,9 @@ pub enum ModuleFetchError {
     TooLarge { entries: usize, bytes: u64 },
     #[error("the tag `{tag}` has moved since it was mirrored")]
     MovedTag { tag: String },
-    /// Git would prefer it to what its name means in the mirror, or cannot have both.
-    #[error("the new tag `{tag}` conflicts with a branch, tag or commit in the mirror")]
-    ConflictingTag { tag: String },
+    /// The name means another commit in the mirror than at its origin, or git cannot have it beside others.
+    #[error("`{name}` conflicts with a branch, tag or commit in the mirror")]
+    ConflictingName { name: String },
     #[error("the package has no directory `{subdir}`")]
     NoSubdir { subdir: String },
     #[error("the package has {count} directories that match `{subdir}`")]
@@ -140,8 +140,8 @@ impl Failure for ModuleFetchError {
             Self::MovedTag { .. } => ExitCode::Verification.hint(
                 "ask the publisher why; to accept the moved tag, first delete the repository from the mirror",
             ),
-            Self::ConflictingTag { .. } => ExitCode::Verification.hint(
-                "ask the publisher why; to accept the tag, first delete the repository from the mirror",
+            Self::ConflictingName { .. } => ExitCode::Verification.hint(
+                "after finding the cause, delete the repository from the mirror and mirror it again",
             ),
             Self::LargeHistory { .. } => ExitCode::Verification
                 .hint("add `depth=1` to the module source to fetch only the newest commit"),

@@ -1,0 +1,172 @@
+//! What git takes a name for, in a repository that others can add to.
+//!
+//! `git checkout NAME` tries a tag, a path below `refs/`, a short id, a branch and a file, in this order. So
+//! an attacker can change what a `ref` means without changing anything that it names. Attacks and answers:
+//! - *A new tag with the name of a short id or of `origin/BRANCH`*: it is left out.
+//! - *A new name or commit that git prefers to a known branch or tag*: the update is refused.
+//! - *A second commit with the same short id, and a branch or file with that name*: the branch is left out,
+//!   and the file is refused.
+//! - *Such names and commits in the mirror itself*: `--check` reports those that the origin does not have.
+
+use std::collections::BTreeMap;
+
+use super::command::{Input, Reach};
+use super::refs::{Refs, short_id};
+use super::repository::Repository;
+use super::source::GitSource;
+use crate::document::CommitId;
+use crate::failure::ExitCode;
+use crate::source::ModuleFetchError;
+
+/// Other names of the default branch in a clone.
+const DEFAULT_BRANCH: [&str; 2] = ["origin", "origin/HEAD"];
+
+/// Branches and tags whose names git takes for another commit than their own, with that commit. It prefers the
+/// tag `v1` to the tag `tags/v1`, and a commit `2024…` to the branches `2024` and `fix-g2024`.
+pub(super) type Shadowed = BTreeMap<String, CommitId>;
+
+fn taken_in_place_of(name: &str) -> ModuleFetchError {
+    let error = format!("git would take a new branch, tag, commit or file in place of `{name}`");
+    let hint = "to accept that, first delete the repository from the mirror";
+    ExitCode::Verification.error(error).hint(hint).into()
+}
+
+impl Repository {
+    /// The new tags of `origin` that git would prefer to what their names mean here, such as a short commit
+    /// or `origin/BRANCH`, or cannot have beside `known` ones.
+    pub(super) async fn conflicting_tags(
+        &self,
+        known: &Refs,
+        origin: &Refs,
+    ) -> Result<Vec<String>, ModuleFetchError> {
+        let tags = known.new_tags(origin);
+        let meanings = self.commits_named(&tags).await?;
+        let conflicting = tags.into_iter().zip(meanings).filter(|(tag, meaning)| {
+            meaning.is_some() || DEFAULT_BRANCH.contains(tag) || known.blocks_tag(tag)
+        });
+        Ok(conflicting.map(|(tag, _)| tag.to_owned()).collect())
+    }
+
+    pub(super) async fn shadowed(&self, refs: &Refs) -> Result<Shadowed, ModuleFetchError> {
+        let (names, commits): (Vec<_>, Vec<_>) = refs.commits_by_name().unzip();
+        let meanings = self.commits_named(&names).await?;
+        let other = |(name, (own, meaning)): (&str, (&CommitId, Option<CommitId>))| {
+            Some((name.to_owned(), meaning.filter(|it| it != own)?))
+        };
+        Ok(names.into_iter().zip(commits.into_iter().zip(meanings)).filter_map(other).collect())
+    }
+
+    /// Fails if git takes a known name for another commit than its own.
+    pub(super) async fn refuse_shadowed(
+        &self,
+        refs: &Refs,
+        is_known: impl Fn(&str) -> bool,
+    ) -> Result<(), ModuleFetchError> {
+        let shadowed = self.shadowed(refs).await?.into_keys().find(|it| is_known(it));
+        shadowed.map_or(Ok(()), |name| Err(taken_in_place_of(&name)))
+    }
+
+    /// The commit that git takes each of these names for.
+    async fn commits_named(
+        &self,
+        names: &[&str],
+    ) -> Result<Vec<Option<CommitId>>, ModuleFetchError> {
+        if names.is_empty() {
+            return Ok(Vec::new());
+        }
+        let input = Input::Text(names.iter().flat_map(|name| [name, "^{commit}\n"]).collect());
+        let arguments = ["cat-file", "--batch-check=%(objectname)"];
+        let found = self.workspace.git(Reach::Local, &arguments, input).await?;
+        Ok(String::from_utf8_lossy(&found).lines().map(|line| line.parse().ok()).collect())
+    }
+
+    /// The full names among `refs` that are short ids of other commits than their own. Anyone can make a second
+    /// commit with the same short id, and git then takes the name in place of both.
+    pub(super) async fn short_ids_of_others(
+        &self,
+        refs: &Refs,
+    ) -> Result<Vec<String>, ModuleFetchError> {
+        let mut found = Vec::new();
+        for (name, id, commit) in refs.named_like_commits() {
+            if self.commits_with_id(id).await?.iter().any(|it| it != commit) {
+                found.push(name.to_owned());
+            }
+        }
+        Ok(found)
+    }
+
+    /// If an id is ambiguous, `git checkout ID` takes it for a file, and a clone stays at its `head`.
+    pub(super) async fn refuse_files_named_like_ids(
+        &self,
+        head: &CommitId,
+    ) -> Result<(), ModuleFetchError> {
+        /// Git prints no shorter ids, and honest names such as `2024` are often ambiguous.
+        const SHORTEST: usize = 7;
+        let arguments = ["ls-tree", "-z", "--name-only", &head.to_string()];
+        let names = self.workspace.git(Reach::Local, &arguments, Input::Nothing).await?;
+        let names = String::from_utf8_lossy(&names);
+        let ids = names.split('\0').filter_map(short_id).filter(|id| id.len() >= SHORTEST);
+        let input = Input::Text(ids.flat_map(|id| [id, "\n"]).collect());
+        let found = self.workspace.git(Reach::Local, &["cat-file", "--batch-check"], input).await?;
+        let found = String::from_utf8_lossy(&found);
+        let ambiguous = found.lines().find_map(|line| line.strip_suffix(" ambiguous"));
+        ambiguous.map_or(Ok(()), |id| Err(taken_in_place_of(id)))
+    }
+
+    /// The commits that a short id can mean, also through tag objects.
+    async fn commits_with_id(&self, short: &str) -> Result<Vec<CommitId>, ModuleFetchError> {
+        let arguments = ["rev-parse", &format!("--disambiguate={short}")];
+        let objects = self.workspace.git(Reach::Local, &arguments, Input::Nothing).await?;
+        let objects = String::from_utf8_lossy(&objects);
+        let found = self.commits_named(&objects.lines().collect::<Vec<_>>()).await?;
+        Ok(found.into_iter().flatten().collect())
+    }
+
+    /// Whether the commit is in the history of the branches and tags in `refs`.
+    pub(super) async fn is_in_history(
+        &self,
+        commit: &CommitId,
+        refs: &Refs,
+    ) -> Result<bool, ModuleFetchError> {
+        let others = refs.commits_by_name().map(|(_, it)| format!("^{it}\n"));
+        let lines = [format!("{commit}\n")].into_iter().chain(others);
+        let arguments = ["rev-list", "--max-count=1", "--ignore-missing", "--stdin"];
+        let new =
+            self.workspace.git(Reach::Local, &arguments, Input::Text(lines.collect())).await?;
+        Ok(new.is_empty())
+    }
+
+    /// The commit of `source` if these `refs` did not exist, and the tags among them whose names would then mean
+    /// another commit. Git prefers a tag to a short id and to `origin/BRANCH`.
+    pub(super) async fn without(
+        &self,
+        refs: &Refs,
+        source: &GitSource,
+    ) -> Result<(Option<CommitId>, Vec<String>), ModuleFetchError> {
+        let (names, tags) = (refs.objects_in_clone(), Refs::default().new_tags(refs));
+        let with = self.commits_named(&tags).await?;
+        self.forget(names.keys()).await?;
+        let (found, without) = (self.find(source).await?, self.commits_named(&tags).await?);
+        self.change_refs(names.iter().map(|(name, id)| format!("create {name} {id}\n")).collect())
+            .await?;
+        let hiding = tags.into_iter().zip(with.into_iter().zip(without));
+        let hiding = hiding.filter(|(_, (with, without))| without.is_some() && with != without);
+        Ok((found, hiding.map(|(tag, _)| tag.to_owned()).collect()))
+    }
+
+    /// Removes names, so that others can take their place.
+    pub(super) async fn forget(
+        &self,
+        names: impl IntoIterator<Item = &String>,
+    ) -> Result<(), ModuleFetchError> {
+        self.change_refs(names.into_iter().map(|name| format!("delete {name}\n")).collect()).await
+    }
+
+    async fn change_refs(&self, lines: Vec<String>) -> Result<(), ModuleFetchError> {
+        if lines.is_empty() {
+            return Ok(());
+        }
+        let input = Input::Text(lines.concat());
+        self.workspace.git(Reach::Local, &["update-ref", "--stdin"], input).await.map(drop)
+    }
+}
