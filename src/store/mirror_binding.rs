@@ -53,6 +53,19 @@ impl Offer {
             release: self.release.clone(),
         }
     }
+
+    /// Whether the package's record has the same document and signer, but differs in what nothing signs. Blocks.
+    pub fn corrects(&self, id: &PackageId, proofs: &ProviderProofs) -> bool {
+        let record = proofs.proved_record(id);
+        let known = record.and_then(|it| Some((&it.protocols, it.release.as_ref()?)));
+        let (Some((protocols, known)), Some(offered)) = (known, &self.release) else {
+            return false;
+        };
+        known.shasums == offered.shasums
+            && proofs.signer_of(id).as_ref() == offered.trusted_keys.first()
+            && (protocols, &known.signature, &known.signing_keys)
+                != (&self.protocols, &offered.signature, &offered.signing_keys)
+    }
 }
 
 /// How well a package is proved.
@@ -96,7 +109,7 @@ impl Binding {
         records: Vec<FiledRecord>,
         rules: &ProofRules,
     ) -> Result<Self, StoreError> {
-        let page = |release: &Arc<Release>| release.shasums.trim_ascii_start().starts_with(b"<");
+        let page = |release: &Arc<Release>| release.shasums.contains(&b'<');
         if offer.release.as_ref().is_some_and(page) {
             return Err(StoreError::Page(Box::new(id.clone())));
         }

@@ -53,7 +53,7 @@ pub enum StoreError {
     Undecided { id: Box<PackageId> },
     /// The signed document looks like a web page, and a mirror may be served to browsers.
     #[error(
-        "the SHA256SUMS document of {0} starts with `<`, so browsers would display it as a web page"
+        "the SHA256SUMS document of {0} contains `<`, so a web server could serve it as a page"
     )]
     Page(Box<PackageId>),
     #[error(

@@ -129,10 +129,10 @@ fn symlink_in_an_archive_becomes_no_link() {
 #[test]
 fn no_browser_takes_a_signed_document_of_a_mirror_for_a_page() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
-    let scene = Scene::of([net.edit_sums(|sums| format!("\n<script>evil()</script>\n{sums}"))]);
+    let scene = Scene::of([net.edit_sums(|sums| format!("{sums}\n<script>evil()</script>\n"))]);
     scene.install(["--dir", "plugins", NET]).expect_code(0);
     let outcome = scene.mirror([NET]).expect_code(10);
-    assert!(outcome.stderr.contains("browsers would display it as a web page"), "{outcome}");
+    assert!(outcome.stderr.contains("could serve it as a page"), "{outcome}");
     let names = tree::names(&scene.cx.work());
     assert!(!names.iter().any(|name| name.ends_with("SHA256SUMS")), "{names:?}");
 }

@@ -187,3 +187,28 @@ fn packages_of_two_releases_under_one_version_are_not_offered() {
     verify(&scene, &["--fix", "--offline"]).expect_code(10);
     assert!(!scene.mirrored("net").join("1.0.0.json").exists());
 }
+
+#[test]
+fn check_restores_the_parts_of_a_record_that_nothing_signs() {
+    let scene = Scene::of([net().version("1.0.0")]);
+    scene.mirror([NET]).expect_code(0);
+    let record = super::forged_disks::only(&scene.mirrored("net").join("records"), ".json");
+    let answer = format!("mirror/{NET}/1.0.0/download/linux/amd64");
+    let good = scene.cx.read(&answer);
+    let changes: [fn(&mut Value); 2] = [
+        |record| record["protocols"] = json!(["1.0"]),
+        |record| {
+            let key = &mut record["release"]["signing_keys"][0]["ascii_armor"];
+            *key = json!(format!("junk\n{}", key.as_str().unwrap()));
+        },
+    ];
+    for change in changes {
+        super::forged_disks::change(&record, change);
+        scene.mirror([NET]).expect_code(0);
+        assert_ne!(scene.cx.read(&answer), good);
+        scene.mirror([NET, "--check"]).expect_code(0);
+        assert_eq!(scene.cx.read(&answer), good);
+    }
+    let outcome = scene.mirror([NET, "--check"]).expect_code(0);
+    assert!(outcome.stdout.contains("kept 1 package"), "{outcome}");
+}

@@ -13,7 +13,7 @@ use crate::document::PackageId;
 use crate::failure::{ExitCode, Failure};
 use crate::ops::PackageFailure;
 use crate::ops::blocking::on_blocking_pool;
-use crate::ops::mirror::run::{Run, registry_sums};
+use crate::ops::mirror::run::{Run, offer, registry_sums};
 use crate::store::{KeptPackage, MirrorStore, StoreError};
 
 impl Run<'_> {
@@ -43,6 +43,27 @@ impl Run<'_> {
         let of_registry = registry_sums(&meta).map(|it| it.sealed.signer());
         // Another mirror cannot confirm a signer.
         Ok(of_registry.is_none_or(|it| it.map(|it| &it.fingerprint) == signer.as_ref()))
+    }
+
+    /// Whether the record of a kept package has what its registry says now (`--check`). Nothing signs the protocols
+    /// or all parts of a key and a signature, but a change to them can make clients refuse the package.
+    pub(super) async fn is_record_current(&self, id: &PackageId) -> Result<bool, PackageFailure> {
+        let may_ask = self.is_checked() && !self.silent().contains(&id.addr);
+        if !may_ask || self.source.meta_at_hand(id).await.is_some() {
+            return Ok(true);
+        }
+        let meta = match self.source.package_meta(id).await {
+            Ok(meta) => meta,
+            // A mirror also keeps what its registry has withdrawn, and can be checked without a network.
+            Err(error) => {
+                log::info!("cannot compare the record of {id} with its registry: {error}");
+                self.note_silence(id, &error);
+                return Ok(true);
+            }
+        };
+        let proofs = self.key_trust.proofs(self.store, &id.addr).await?;
+        let (id, offer) = (id.clone(), offer(&meta));
+        Ok(on_blocking_pool(move || !offer.corrects(&id, &proofs)).await)
     }
 
     /// Whether the mirror from which this one is filled has no other package than the kept one, and no

@@ -360,7 +360,7 @@ impl Run<'_> {
         let Some(kept) = kept.filter(is_enough) else {
             return Ok(None);
         };
-        if !self.is_same_in_other_mirror(id, &kept).await? {
+        if !self.is_same_in_other_mirror(id, &kept).await? || !self.is_record_current(id).await? {
             return Ok(None);
         }
         self.compare_kept_with_locks(id).await?;
@@ -692,7 +692,7 @@ pub(super) fn registry_sums(meta: &PackageMeta) -> Option<&ShasumsProof> {
     meta.shasums().filter(|_| is_download)
 }
 
-fn offer(meta: &PackageMeta) -> Offer {
+pub(super) fn offer(meta: &PackageMeta) -> Offer {
     let download_url = match &meta.location {
         PackageLocation::Url(url) => Some(Release::masked(url)),
         PackageLocation::Archive(_) | PackageLocation::Directory(_) => None,

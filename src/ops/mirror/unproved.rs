@@ -30,9 +30,7 @@ impl Run<'_> {
         if !may_stay {
             return Err(failure);
         }
-        if failure.exit_code() != ExitCode::NotFound {
-            self.silent().insert(id.addr.clone());
-        }
+        self.note_silence(id, &failure);
         let proofs = self.key_trust.proofs(self.store, &id.addr).await?;
         let (store, asked) = (self.store.clone(), id.clone());
         let kept = on_blocking_pool(move || store.record_unproved(&asked, &proofs)).await?;
@@ -45,7 +43,14 @@ impl Run<'_> {
         Ok(kept_outcome(id.clone(), kept))
     }
 
-    fn silent(&self) -> MutexGuard<'_, BTreeSet<ProviderAddr>> {
+    /// One registry that does not respond must not be waited for again and again.
+    pub(super) fn note_silence(&self, id: &PackageId, failure: &dyn Failure) {
+        if failure.exit_code() != ExitCode::NotFound {
+            self.silent().insert(id.addr.clone());
+        }
+    }
+
+    pub(super) fn silent(&self) -> MutexGuard<'_, BTreeSet<ProviderAddr>> {
         self.silent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -88,7 +93,6 @@ impl Run<'_> {
         &self,
         id: PackageId,
     ) -> Prepared<Box<PackageMeta>, Option<PackageOutcome>> {
-        // One registry that does not respond must not be waited for again and again.
         let is_silent = self.silent().contains(&id.addr);
         let prepared = if is_silent {
             let failure = PackageFailure::Source(SourceError::Offline);
