@@ -7,7 +7,7 @@ use std::path::Path;
 use sha2::{Digest, Sha256};
 
 use crate::disk::digest::open_package;
-use crate::disk::{DiskError, ReadBuffer, system};
+use crate::disk::{DiskError, ReadBuffer, open_file, system};
 use crate::hash::Sha256Digest;
 
 /// Copies the file `from` to the open file `to`. Returns the digest and the size.
@@ -33,8 +33,9 @@ pub fn copy_hashed(from: &Path, mut to: &File) -> Result<(Sha256Digest, u64), Di
 /// Creates the file `to` with the content and mode of `from`.
 pub(super) fn copy_file(from: &Path, to: &Path) -> Result<(), DiskError> {
     let copy = || {
-        let (mut source, mut target) = (File::open(from)?, File::create_new(to)?);
-        target.set_permissions(system::mode_of_copy(&source.metadata()?, &target.metadata()?))?;
+        let (mut source, mut target) = (open_file(from)?, File::create_new(to)?);
+        let mode = system::mode_of_copy(&source.get_ref().metadata()?, &target.metadata()?);
+        target.set_permissions(mode)?;
         io::copy(&mut source, &mut target).map(drop)
     };
     copy().map_err(DiskError::on("copy to", to))

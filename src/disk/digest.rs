@@ -6,8 +6,7 @@ use std::path::Path;
 
 use sha2::{Digest, Sha256};
 
-use super::read::look;
-use super::{DiskError, ReadBuffer, system};
+use super::{DiskError, ReadBuffer, open_file, system};
 use crate::hash::Sha256Digest;
 
 /// The maximum size of a package. A sparse file takes no disk space, but reading it could take
@@ -19,8 +18,9 @@ pub(super) const LARGEST: u64 = 8 << 30;
 const LARGE: u64 = 1 << 30;
 
 /// Opens a package for reading, if it is not too large.
-pub(super) fn open_package(path: &Path) -> io::Result<File> {
-    let found = look(path)?;
+pub(super) fn open_package(path: &Path) -> io::Result<io::Take<File>> {
+    let file = open_file(path)?;
+    let found = file.get_ref().metadata()?;
     if found.len() > LARGEST {
         let text = format!("it is larger than {} GiB", LARGEST >> 30);
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, text));
@@ -31,7 +31,7 @@ pub(super) fn open_package(path: &Path) -> io::Result<File> {
             "it is an almost empty sparse file",
         ));
     }
-    File::open(path)
+    Ok(file)
 }
 
 /// The SHA-256 of the package at `path`, which is read in chunks.

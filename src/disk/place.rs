@@ -3,12 +3,12 @@
 //! are never used.
 
 use std::fmt;
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::path::Path;
 
 use crate::disk::copy::copy_file;
-use crate::disk::{DiskError, TempFile, system};
+use crate::disk::{DiskError, TempFile, open_file, system};
 
 /// How files were placed, from the cheapest and most independent method to the most expensive one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -60,8 +60,8 @@ fn is_reflinked(from: &Path, to: &Path) -> Result<bool, DiskError> {
 /// Fills the new file `to` with the content of `from`. Shares blocks if the file system supports
 /// it.
 pub fn copy_into(from: &Path, to: &TempFile) -> Result<(), DiskError> {
-    let mut source = File::open(from).map_err(DiskError::on("read", from))?;
-    if system::share_blocks(&source, to.file()) {
+    let mut source = open_file(from).map_err(DiskError::on("read", from))?;
+    if system::share_blocks(source.get_ref(), to.file()) {
         return Ok(());
     }
     let copied = io::copy(&mut source, &mut to.file());

@@ -4,7 +4,7 @@ use std::fs::{File, Metadata};
 use std::io::{self, Read};
 use std::path::Path;
 
-use crate::disk::{DiskError, StickyBit, system};
+use crate::disk::{DiskError, RootedPath, StickyBit, system};
 
 /// The directories of system devices and of the shell's own pipes (`<(COMMAND)`).
 const OF_THE_SYSTEM: [&str; 2] = ["/dev", "/proc"];
@@ -18,10 +18,11 @@ pub fn read_capped(path: &Path, cap: u64) -> Result<Vec<u8>, DiskError> {
 }
 
 /// Like [`read_capped`], but fails if another user may have written the file or chosen its name.
-pub fn read_own(path: &Path, cap: u64) -> Result<Vec<u8>, DiskError> {
+pub fn read_own(path: &RootedPath, cap: u64) -> Result<Vec<u8>, DiskError> {
     let is_foreign = |it: Metadata| it.is_symlink() || system::is_anothers(&it);
     let is_open = |it| system::is_open_to_others(path, &it, StickyBit::Ignored);
-    if path.ancestors().take(2).any(|it| it.symlink_metadata().is_ok_and(is_foreign))
+    let mut way = path.ancestors().take_while(|it| *it != path.root());
+    if way.any(|it| it.symlink_metadata().is_ok_and(is_foreign))
         || path.symlink_metadata().is_ok_and(is_open)
     {
         return Err(DiskError::on("trust", path)(io::Error::other("others could have written it")));
@@ -31,7 +32,7 @@ pub fn read_own(path: &Path, cap: u64) -> Result<Vec<u8>, DiskError> {
 
 /// Checks a file before reading. Reading a pipe or device that was put in place of a file might
 /// never end.
-pub(super) fn look(path: &Path) -> io::Result<Metadata> {
+fn look(path: &Path) -> io::Result<Metadata> {
     let found = path.metadata()?;
     if found.is_file() || found.is_dir() || is_of_the_system(path) {
         return Ok(found);
@@ -43,14 +44,20 @@ fn is_of_the_system(path: &Path) -> bool {
     OF_THE_SYSTEM.iter().any(|dir| path.starts_with(dir))
 }
 
+/// Opens a file that ends at the size that it reports, so that limits for sizes hold. A link may point to a
+/// system file, which reports none and may never end.
+pub fn open_file(path: &Path) -> io::Result<io::Take<File>> {
+    let size = look(path)?.len();
+    Ok(File::open(path)?.take(size))
+}
+
 pub(super) fn read(path: &Path, cap: u64) -> io::Result<Vec<u8>> {
-    let found = look(path)?;
-    if found.is_file() && found.len() == 0 && !is_of_the_system(path) {
-        // A link may point to a system file, which has no size and may never end.
-        return Ok(Vec::new());
+    let mut file = open_file(path)?;
+    if is_of_the_system(path) || file.limit() > 0 {
+        file.set_limit(u64::MAX);
     }
     let mut bytes = Vec::new();
-    File::open(path)?.take(cap.saturating_add(1)).read_to_end(&mut bytes)?;
+    file.take(cap.saturating_add(1)).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > cap {
         return Err(io::Error::new(
             io::ErrorKind::FileTooLarge,
@@ -70,9 +77,24 @@ mod tests {
         use std::os::unix::fs::PermissionsExt as _;
 
         let file = tempfile::NamedTempFile::new().unwrap();
-        read_own(file.path(), 1).unwrap();
+        read_own(&RootedPath::of_file(file.path()), 1).unwrap();
         file.as_file().set_permissions(std::fs::Permissions::from_mode(0o646)).unwrap();
-        read_own(file.path(), 1).unwrap_err();
+        read_own(&RootedPath::of_file(file.path()), 1).unwrap_err();
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn system_file_behind_a_link_has_only_the_size_that_it_reports() {
+        use crate::disk::{TempFile, copy_hashed, copy_tree, sha256};
+
+        let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let link = from.path().join("link");
+        std::os::unix::fs::symlink("/proc/self/status", &link).unwrap();
+        let copy = TempFile::create_beside(&RootedPath::new(to.path()).join("a")).unwrap();
+        assert_eq!(copy_hashed(&link, copy.file()).unwrap(), (sha256(&link).unwrap(), 0));
+        copy_tree(from.path(), to.path()).unwrap();
+        assert_eq!(std::fs::read(to.path().join("link")).unwrap(), b"");
+        assert_eq!(read_capped(&link, 1).unwrap(), b"");
     }
 
     #[test]
@@ -120,12 +142,13 @@ mod tests {
     #[test]
     fn a_file_of_another_user_or_behind_a_link_is_not_ones_own() {
         let root = tempfile::tempdir().unwrap();
-        let file = root.path().join("file");
-        std::fs::write(&file, "").unwrap();
-        std::os::unix::fs::symlink(".", root.path().join("link")).unwrap();
-        assert!(read_own(&file, 1).is_ok() && read_own(&root.path().join("link/file"), 1).is_err());
+        let root = RootedPath::new(root.path());
+        let file = root.join("a/b/file");
+        crate::disk::write_atomically(&file, b"").unwrap();
+        std::os::unix::fs::symlink("a", &*root.join("link")).unwrap();
+        assert!(read_own(&file, 1).is_ok() && read_own(&root.join("link/b/file"), 1).is_err());
         // Only the administrator can give files away.
-        let is_given = std::os::unix::fs::chown(&file, Some(65534), None).is_ok();
+        let is_given = std::os::unix::fs::chown(&*root.join("a"), Some(65534), None).is_ok();
         assert_eq!(read_own(&file, 1).is_err(), is_given);
     }
 }

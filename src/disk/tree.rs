@@ -4,7 +4,7 @@
 //! Two trees have the same digest if their names, kinds, modes, contents and link targets are
 //! equal. Times do not count.
 
-use std::fs::{self, DirEntry, File, Metadata, OpenOptions};
+use std::fs::{self, DirEntry, Metadata, OpenOptions};
 use std::io::{self, Read, Write};
 use std::path::Path;
 
@@ -12,7 +12,7 @@ use sha2::{Digest, Sha256};
 
 use crate::disk::copy::copy_mode;
 use crate::disk::digest::LARGEST;
-use crate::disk::{DiskError, system};
+use crate::disk::{DiskError, open_file, system};
 use crate::hash::Sha256Digest;
 
 /// Most files in modules are smaller.
@@ -125,7 +125,7 @@ impl Walk {
             let text = format!("the files exceed {} GiB in total", LARGEST >> 30);
             return Err(DiskError::on("read", from)(io::Error::other(text)));
         }
-        let mut source = File::open(from).map_err(DiskError::on("open", from))?;
+        let mut source = open_file(from).map_err(DiskError::on("open", from))?;
         let create = |to| {
             let file = OpenOptions::new().write(true).create_new(true).open(to);
             file.map_err(DiskError::on("create", to))

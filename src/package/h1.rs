@@ -21,7 +21,7 @@ use std::sync::{Mutex, PoisonError};
 
 use sha2::{Digest as _, Sha256};
 
-use crate::disk::{FileStamp, ReadBuffer, real_path};
+use crate::disk::{FileStamp, ReadBuffer, open_file, real_path};
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::hash::{PackageHash, Sha256Digest};
 
@@ -159,8 +159,8 @@ pub(super) fn digest_of_file(
     if !fs::metadata(path).map_err(read)?.is_file() {
         return Err(DirectoryHashError::NoFile { path: path.to_owned() });
     }
-    let file = File::open(path).map_err(read)?;
-    let stamp = FileStamp::lasting(&file).filter(|it| it.size >= LEAST_REMEMBERED);
+    let file = open_file(path).map_err(read)?;
+    let stamp = FileStamp::lasting(file.get_ref()).filter(|it| it.size >= LEAST_REMEMBERED);
     let known = || DIGESTS.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(digest) = stamp.and_then(|it| known().get(&it).copied()) {
         return Ok(digest);
@@ -170,7 +170,7 @@ pub(super) fn digest_of_file(
     Ok(digest)
 }
 
-fn digest_of(mut file: File, buffer: &mut [u8]) -> io::Result<Sha256Digest> {
+fn digest_of(mut file: io::Take<File>, buffer: &mut [u8]) -> io::Result<Sha256Digest> {
     let mut hash = Sha256::new();
     loop {
         match file.read(buffer) {

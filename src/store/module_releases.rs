@@ -115,6 +115,8 @@ impl ModuleReleases {
         if known.is_ok_and(|known| known == text.as_bytes()) {
             return Ok(());
         }
+        path.refuse_links()?;
+        disk::create_private_dir_all(&self.dir(addr, tool))?;
         Ok(disk::write_atomically(&path, text.as_bytes())?)
     }
 

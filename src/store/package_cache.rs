@@ -102,7 +102,7 @@ impl CachedFacts {
 
 impl PackageCache {
     /// Reads a record. Those of a private cache are trusted, and the cache may have been open before.
-    pub(super) fn read(&self, path: &Path, cap: u64) -> Option<Vec<u8>> {
+    pub(super) fn read(&self, path: &RootedPath, cap: u64) -> Option<Vec<u8>> {
         if self.is_shared() { disk::read_capped(path, cap) } else { disk::read_own(path, cap) }.ok()
     }
 

@@ -291,3 +291,42 @@ fn gc_deletes_packages_of_modules_by_age_and_size() {
 fn shows_line(text: &str, line: &str) {
     assert!(text.lines().any(|it| it == line), "{text}");
 }
+
+#[cfg(unix)]
+#[test]
+fn offline_ignores_a_note_of_the_latest_package_that_others_can_write() {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    repository.commit([("main.tf", "")], "v1");
+    for root in ["a", "b", "c", "d"] {
+        scene.root(root, [("x", &repository.source("?ref=main"))]);
+    }
+    scene.install("a", []).expect_code(0);
+    let latest = tree(&scene).with_file_name("latest");
+    repository.commit([("main.tf", "# two\n")], "v2");
+    scene.install("b", []).expect_code(0);
+    scene.install("c", ["--offline"]).expect_code(0);
+    fs::set_permissions(latest, fs::Permissions::from_mode(0o666)).unwrap();
+    scene.install("d", ["--offline"]).expect_code(12);
+}
+
+#[cfg(unix)]
+#[test]
+fn local_directory_counts_once_for_each_spelling_of_its_address() {
+    let scene = ModuleScene::new();
+    let dir = scene.scene.cx.path("large");
+    fs::create_dir(&dir).unwrap();
+    fs::write(dir.join("main.tf"), "").unwrap();
+    fs::File::create(dir.join("sparse")).unwrap().set_len(1 << 30).unwrap();
+    let install = |root: &str, spellings: u32| {
+        let source = |number| format!("file://{}?x={}", dir.display(), number % spellings);
+        let calls = (0..12).map(|it| super::module_scene::call(&format!("m{it}"), &source(it)));
+        scene.scene.cx.write(&format!("{root}/main.tf"), calls.collect::<String>());
+        scene.install(root, [])
+    };
+    install("a", 1).expect_code(0);
+    let outcome = install("b", 12);
+    assert!(outcome.stderr.contains("have more than 10 GiB of files"), "{outcome}");
+}

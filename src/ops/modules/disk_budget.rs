@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 const LIMIT: u64 = 10 << 30;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the modules of this run need more than {} GiB of disk space", .0 >> 30)]
+#[error("the modules of this run have more than {} GiB of files", .0 >> 30)]
 pub struct DiskBudgetSpent(u64);
 
 /// The disk space that the modules of a run have used, and its limit.

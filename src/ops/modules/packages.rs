@@ -18,9 +18,9 @@ use crate::ops::modules::origins::ModulePackage;
 use crate::ops::modules::put::{copy, put};
 use crate::ops::modules::releases::{OfflineVersions, cached_release, note_release};
 use crate::ops::{ModuleInstallError, ModuleOrigins, Reporter};
-use crate::package::{ModuleArchiveError, PlacedSize, placeable_size};
+use crate::package::{ModuleLimits, PlacedSize, package_size, placeable_size};
 use crate::registry::{DirectArchive, NamedModule};
-use crate::source::{GotModule, ModuleFetchError, Subdir};
+use crate::source::{GotModule, Subdir};
 use crate::store::{ModuleKey, ModuleReleases, PackageCache};
 use crate::version::ModuleVersion;
 
@@ -214,7 +214,7 @@ impl<'g> ModulePackages<'g> {
         };
         let received = Received::new(got.identity(), target.into());
         let size = size_of(&got, content).await?;
-        self.budget.take(size.whole)?;
+        self.budget.take(size.whole + linked_size(&got).await)?;
         put(got, staged, target, compared).await?;
         let placed = Use { dir: target.to_owned(), received, size, is_current };
         note_use(&mut uses, placed.clone());
@@ -249,17 +249,9 @@ impl<'g> ModulePackages<'g> {
             origin
         };
         disk::create_dir_all(content)?;
-        let got = self.origins.fetch(origin, content).await.inspect_err(|it| self.charge(it))?;
+        let got = self.origins.fetch(origin, content).await?;
         self.cached.keep(origin, &got.identity(), content).await;
         Ok(got)
-    }
-
-    /// An archive that is refused after gigabytes takes as long as one that is not.
-    fn charge(&self, error: &ModuleFetchError) {
-        if let ModuleFetchError::Archive(ModuleArchiveError::TooLarge { limit }) = error {
-            // The next package reports that the limit is exceeded.
-            let _ = self.budget.take(*limit);
-        }
     }
 
     /// For offline use behind a mirror: the cache has the mirror's archive of the locked files,
@@ -293,6 +285,13 @@ async fn size_of(got: &GotModule, content: RootedPath) -> Result<PlacedSize, Mod
         GotModule::Files(_) => Ok(on_blocking_pool(move || placeable_size(&content)).await?),
         GotModule::Link(_) => Ok(PlacedSize::default()),
     }
+}
+
+/// The size of a local directory. It takes no space, but is hashed again for each spelling of its address.
+async fn linked_size(got: &GotModule) -> u64 {
+    let GotModule::Link(dir) = got else { return 0 };
+    let dir = dir.clone();
+    on_blocking_pool(move || package_size(&dir)).await.unwrap_or(ModuleLimits::default().bytes)
 }
 
 /// An earlier use of the `expected` package, or else of the one that the source points to now.

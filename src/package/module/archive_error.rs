@@ -33,6 +33,8 @@ pub enum ModuleArchiveError {
     Extension,
     #[error("the package has more than {limit} bytes")]
     TooLarge { limit: u64 },
+    #[error("the archives of this run take too long to unpack")]
+    TooSlow,
     /// Also counts the parent directories of the entries.
     #[error("the package has more than {limit} files and directories")]
     TooManyEntries { limit: usize },
@@ -48,6 +50,9 @@ impl Failure for ModuleArchiveError {
             Self::Damaged { format, .. } => ExitCode::Verification.hint(format!(
                 "if the archive has a format other than `{format}`, add `?archive=FORMAT` to the module source"
             )),
+            Self::TooSlow => ExitCode::Verification.hint(
+                "find out which module is so slow; if all are needed, name fewer root modules at once",
+            ),
             Self::Empty
             | Self::Name { .. }
             | Self::Special { .. }

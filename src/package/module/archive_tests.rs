@@ -84,6 +84,21 @@ fn only_the_right_to_execute_is_taken_from_the_archive() {
 }
 
 #[test]
+fn time_ends_an_archive_of_empty_streams_and_all_after_it() {
+    use std::time::Duration;
+
+    let dir = tempfile::tempdir().unwrap();
+    let archive = dir.path().join("archive");
+    std::fs::write(&archive, b"BZh9\x17rE8P\x90\0\0\0\0".repeat(1_000_000)).unwrap();
+    let time = crate::disk::TimeBudget::new(Duration::from_millis(10), Duration::ZERO);
+    for format in [ModuleFormat::TarBz2, ModuleFormat::Zip] {
+        let target = super::ModuleTarget::new(dir.path(), small());
+        let error = super::archive::unpack_within(&time, &archive, format, target).unwrap_err();
+        assert!(matches!(error, ModuleArchiveError::TooSlow), "{error}");
+    }
+}
+
+#[test]
 fn what_belongs_to_git_is_left_out_however_it_is_spelt() {
     let names = [
         ".git/config",

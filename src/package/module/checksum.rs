@@ -1,13 +1,14 @@
 //! `checksum=` in module sources: the expected digest of the archive (facts/modules 4.3).
 
 use std::fmt;
-use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
 use md5::Md5;
 use sha1::Sha1;
 use sha2::{Digest, Sha256, Sha512};
+
+use crate::disk::open_file;
 
 /// A digest of one of the four supported kinds.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -100,7 +101,7 @@ impl ModuleChecksum {
 
     /// Returns the digest of a file in hexadecimal digits. Blocks.
     pub fn hash(&self, path: &Path) -> io::Result<String> {
-        let file = File::open(path)?;
+        let file = open_file(path)?;
         match self.kind {
             Kind::Md5 => hash::<Md5>(file),
             Kind::Sha1 => hash::<Sha1>(file),
@@ -115,7 +116,7 @@ impl ModuleChecksum {
     }
 }
 
-fn hash<D: Digest>(mut file: File) -> io::Result<String> {
+fn hash<D: Digest>(mut file: impl Read) -> io::Result<String> {
     let mut hash = D::new();
     let mut buffer = vec![0; 64 << 10];
     loop {

@@ -19,7 +19,7 @@ use rawzip::time::UtcDateTime;
 use rawzip::{CompressionMethod, ZipArchiveWriter};
 use sha2::{Digest as _, Sha256};
 
-use crate::disk::{self, DiskError};
+use crate::disk::{self, DiskError, open_file};
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::hash::Sha256Digest;
 use crate::package::ModuleLimits;
@@ -106,8 +106,8 @@ fn add<W: Write>(
     name: &str,
     path: &Path,
 ) -> Result<(), ModulePackError> {
-    let mut file = File::open(path).map_err(DiskError::on("open", path))?;
-    let mode = if is_executable(&file) { 0o755 } else { 0o644 };
+    let mut file = open_file(path).map_err(DiskError::on("open", path))?;
+    let mode = if is_executable(file.get_ref()) { 0o755 } else { 0o644 };
     let entry = archive
         .new_file(name)
         .compression_method(CompressionMethod::DEFLATE)

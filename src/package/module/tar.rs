@@ -3,10 +3,8 @@
 //! Extended headers are read here instead of by the `tar` crate, which would keep one of any size
 //! in memory.
 
-use std::fs::File;
 use std::io::{self, BufReader, Read};
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
 
 use bzip2::bufread::MultiBzDecoder;
 use flate2::bufread::MultiGzDecoder;
@@ -16,12 +14,11 @@ use tar::{Archive, Entry};
 use super::archive_error::ModuleArchiveError;
 use super::format::ModuleFormat;
 use super::target::ModuleTarget;
+use crate::disk::{TimedStep, open_file};
 use crate::package::archive::display_name;
 
 /// The memory limit for an xz stream in KiB. Its highest level needs 65 MiB.
 const XZ_MEMORY: u32 = 128 << 10;
-/// Held while an xz stream is read, since each may need so much memory.
-static XZ_TURN: Mutex<()> = Mutex::new(());
 /// The maximum size of an extended header.
 const EXTENSION_CAP: u64 = 64 << 10;
 /// The bytes that may be read in addition to the contents, for headers and padding.
@@ -31,12 +28,11 @@ pub(super) fn unpack(
     path: &Path,
     format: ModuleFormat,
     target: &mut ModuleTarget<'_>,
+    step: &TimedStep<'_>,
 ) -> Result<(), ModuleArchiveError> {
-    let file = File::open(path)
+    let file = open_file(path)
         .map_err(|source| ModuleArchiveError::Read { path: path.to_owned(), source })?;
-    let file = BufReader::new(file);
-    let turn = || XZ_TURN.lock().unwrap_or_else(PoisonError::into_inner);
-    let _turn = (format == ModuleFormat::TarXz).then(turn);
+    let file = BufReader::new(InTime { file, step });
     let stream: Box<dyn Read> = match format {
         ModuleFormat::TarBz2 => Box::new(MultiBzDecoder::new(file)),
         ModuleFormat::TarXz => Box::new(XzReader::new_mem_limit(file, true, XZ_MEMORY)),
@@ -45,6 +41,22 @@ pub(super) fn unpack(
     let limit = target.byte_limit().saturating_mul(2).saturating_add(OVERHEAD);
     let mut reader = Reader { format, target, extension: Extension::default() };
     reader.read(stream.take(limit))
+}
+
+/// Stops a decompressor that reads for a long time without any output.
+struct InTime<'s, R> {
+    file: R,
+    step: &'s TimedStep<'s>,
+}
+
+impl<R: Read> Read for InTime<'_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        if self.step.is_too_late() {
+            Err(io::ErrorKind::TimedOut.into())
+        } else {
+            self.file.read(buffer)
+        }
+    }
 }
 
 /// What the extended headers say about the next entry.
