@@ -73,6 +73,15 @@ fn logout_reports_a_token_of_the_helper_that_the_file_has_hidden() {
 }
 
 #[test]
+fn logout_warns_if_the_helper_cannot_say_whether_it_has_a_token() {
+    let scene = LoginScene::new();
+    scene.log_in();
+    install(&scene, "#!/bin/sh\nexit 1\n");
+    let outcome = scene.run(["logout", &scene.host()]).expect_code(0);
+    assert!(outcome.stderr.contains("helper may still have a token"), "{outcome}");
+}
+
+#[test]
 fn logout_reports_a_block_that_the_file_has_hidden() {
     let scene = LoginScene::new();
     scene.log_in();
