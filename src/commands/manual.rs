@@ -268,6 +268,11 @@ const CONFIGURATION_FILES: &[(&str, &str)] = &[
          `~/Library/Application Support/provender` on macOS, `%LOCALAPPDATA%\\provender\\data` on Windows). \
          Beside it and beside the file of `--keys` is an empty `signing-keys.lock`, which you can delete.",
     ),
+    (
+        "$XDG_DATA_HOME/provender/locks/",
+        "Empty files that keep two runs from changing one root module at the same time. You can delete them \
+         whenever `provender` is not running.",
+    ),
 ];
 
 const LOGIN_FILES: &[(&str, &str)] = &[
