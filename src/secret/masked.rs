@@ -31,8 +31,23 @@ const MOST_QUOTES: usize = 8;
 /// The characters that start a part of a query, or a fragment.
 const PAIR_STARTS: [char; 3] = ['?', '&', '#'];
 
-/// Masks the secrets of all URLs in a text, e.g. the output of another program.
+/// From this length on, a list of numbers counts as quoted bytes. Libraries quote a line of a PEM file that they
+/// cannot read in this way. If its line breaks were lost, it is a whole private key.
+const QUOTED_BYTES: usize = 100;
+
+/// Masks the secrets of all URLs in a text, e.g. the output of another program, and quoted bytes.
 pub fn masked(text: &str) -> String {
+    let text = masked_urls(text);
+    let mut parts = text.split('[');
+    let start = parts.next().unwrap_or_default().to_owned();
+    parts.fold(start, |shown, part| {
+        let after = part.trim_start_matches(|c: char| c.is_ascii_digit() || ", ".contains(c));
+        let is_bytes = part.len() - after.len() >= QUOTED_BYTES;
+        if is_bytes { shown + "[***" + after } else { shown + "[" + part }
+    })
+}
+
+fn masked_urls(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     let mut rest = text;
     while let Some((start, end)) = next_url(rest) {
@@ -277,6 +292,17 @@ fn is_key(text: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn key_without_line_breaks_is_masked_in_the_error_about_it() {
+        use rustls_pki_types::{CertificateDer, pem::PemObject as _};
+
+        for key in ["-----BEGIN KEY----- X\n", "-----BEGIN KEY-----X-----END KEY-----\n"] {
+            let key = key.replace('X', &"A".repeat(64));
+            let error = CertificateDer::from_pem_slice(key.as_bytes()).unwrap_err().to_string();
+            assert!(masked(&error).ends_with(": [***]"), "{error}");
+        }
+    }
 
     #[test]
     fn secrets_of_urls_are_masked() {

@@ -91,7 +91,7 @@ impl UserSettings {
         let url = base.strip_prefix("https::").or_else(|| base.strip_prefix("http::"));
         let base = url.filter(|url| url.starts_with("http")).unwrap_or(base);
         // For git, a backslash can be part of a login. For a URL parser, it ends the host.
-        let login = base.rfind('@').filter(|_| is_web(base));
+        let login = base.rfind('@').filter(|_| is_web(base) || base.starts_with("ftp"));
         let (login, after) = base.split_at(login.unwrap_or(0));
         let base = login.replace('\\', "%5C") + after;
         let address = format!("{base}{rest}");
@@ -163,7 +163,7 @@ mod tests {
         };
         let address = "https://CORP%5Cu:p%5Cw@h/a".to_owned();
         assert_eq!(replace(r"https://CORP\u:p\w@"), Some((address, false)));
-        assert_eq!(replace("https://u:p/w@"), None);
+        assert_eq!([replace("https://u:p/w@"), replace("ftps://u:pw@")], [None, None]);
     }
 
     #[test]
