@@ -147,20 +147,22 @@ impl InstallStore {
 
     /// Prepares an unpacked package from a filesystem mirror. If a lock file vouches for installed
     /// packages, this creates a link to its directory, as `terraform` and `tofu` do
-    /// (facts/providers 6.6). Otherwise, or if links are not possible, it copies the package.
-    /// Blocks.
+    /// (facts/providers 6.6). Otherwise, or if links are not possible or other users could change that
+    /// directory, it copies the package. Blocks.
     pub fn stage_unpacked(
         &self,
         package: &UnpackedPackage,
     ) -> Result<InstalledPackage, StoreError> {
         let staged = self.staging(package.id())?;
         let h1 = package.h1().clone();
+        let top = package.path().ancestors().last().unwrap_or(package.path());
         let is_linked = self.links == Links::Made
+            && RootedPath::new(top).at(package.path()).refuse_foreign().is_ok()
             && disk::link_to_dir(package.path(), &staged.path().join(LINK)).is_ok();
         if is_linked {
             return Ok(self.ready(package.id(), h1, Content::Link(staged)));
         }
-        disk::copy_tree(package.path(), staged.path())?;
+        copy_unchanged(package.path(), &h1, &staged)?;
         Ok(self.ready(package.id(), h1, Content::Staged(staged)))
     }
 
@@ -245,6 +247,20 @@ impl InstalledPackage {
         self.copy_to(staged.path())?;
         Ok(staged)
     }
+}
+
+/// Copies the files of a package with this hash, from a directory that others may be changing.
+pub(super) fn copy_unchanged(
+    from: &Path,
+    h1: &PackageHash,
+    to: &TempDir,
+) -> Result<(), StoreError> {
+    disk::copy_tree(from, to.path())?;
+    if h1_of_directory(to.path())? != *h1 {
+        let error = std::io::Error::other("it changed while it was copied");
+        return Err(DiskError::on("copy", from)(error).into());
+    }
+    Ok(())
 }
 
 fn remove_link(place: &RootedPath) -> Result<(), DiskError> {

@@ -17,14 +17,15 @@
 //! - an install directory that is the plugin cache itself under another name: never linked to
 //!   itself.
 
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
 use crate::address::Tool;
-use crate::disk::{self, DiskError, RecordLock, RootedPath};
+use crate::disk::{self, RecordLock, RootedPath};
 use crate::document::PackageId;
 use crate::hash::PackageHash;
-use crate::package::{h1_of_directory, is_plugin_name};
+use crate::package::is_plugin_name;
+use crate::store::install_store::copy_unchanged;
 use crate::store::installed_note::key_of_new;
 use crate::store::{InstallStore, InstalledPackage, PackageCache, StoreError};
 
@@ -184,7 +185,7 @@ impl PluginCache {
         let (entry, place) = (self.entries.dir(id), store.dir(id));
         // A link that reaches the entry indirectly could point elsewhere later.
         let is_entry = !place.is_symlink() && is_same(&entry, &place);
-        let private = entry.refuse_foreign_ways().and_then(|()| disk::refuse_foreign_below(&entry));
+        let private = entry.refuse_foreign();
         if is_entry || (private.is_ok() && self.is_linked_from(id, store)) {
             return Ok(());
         }
@@ -192,11 +193,7 @@ impl PluginCache {
             let cause = &error.source;
             log::info!("{error} ({cause}): copying {id} instead");
             let staged = store.staging(id)?;
-            disk::copy_tree(&entry, staged.path())?;
-            if h1_of_directory(staged.path())? != *h1 {
-                let error = io::Error::other("it changed while it was copied");
-                return Err(DiskError::on("copy", &entry)(error).into());
-            }
+            copy_unchanged(&entry, h1, &staged)?;
             staged.persist(&place)?;
         }
         Ok(())

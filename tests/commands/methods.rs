@@ -75,8 +75,16 @@ fn unpacked_package_of_a_mirror_is_linked_to() {
     let installed =
         scene.cx.work().join(format!(".terraform/providers/{HOST}/acme/net/1.0.0/{LINUX}"));
     let target = fs::canonicalize(dir.join(format!("{HOST}/acme/net/1.0.0/{LINUX}")));
-    assert_eq!(fs::read_link(installed).ok(), target.ok());
+    assert_eq!(fs::read_link(&installed).ok(), target.ok());
     assert_eq!(tree::tree_with_digests(&dir), before);
+    // Unless other users could exchange it later.
+    #[cfg(unix)]
+    {
+        let open = std::os::unix::fs::PermissionsExt::from_mode(0o777);
+        fs::set_permissions(dir.join(HOST), open).unwrap();
+        scene.install([]).expect_code(0);
+        assert!(installed.is_dir() && !installed.is_symlink());
+    }
 }
 
 #[test]
