@@ -314,11 +314,33 @@ fn nothing_takes_the_place_of_an_ambiguous_id() {
     let outcome = scene.cx.run(check).expect_code(10);
     assert!(outcome.stderr.contains(&described), "{outcome}");
 
-    fs::write(dir.join(&id), "").unwrap();
+    fs::create_dir(dir.join("net")).unwrap();
+    fs::write(dir.join("net").join(described), "").unwrap();
     commit(&dir);
     fill("disk").expect_code(0);
     let outcome = bring(&scene, &[]).expect_code(10);
     assert!(outcome.stderr.contains(&format!("in place of `{id}`")), "{outcome}");
+}
+
+#[test]
+fn default_branch_gets_new_attributes_but_no_encoding_from_a_disk() {
+    let scene = mirror_modules::scene();
+    let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+    let dir = scene.cx.path("vpc");
+    scene.cx.write("root/main.tf", call("vpc", &source));
+    let fill = |to| scene.run(["mirror", "--no-cache", "--to", to, "--root", "root"]);
+    fill("far").expect_code(0);
+    fs::create_dir(dir.join("sub")).unwrap();
+    for (file, text, code) in [
+        (".gitattributes", "* text=auto\n", 0),
+        ("sub/.gitattributes", "*.tf working-tree-encoding=ASCII\n#\0\n", 10),
+    ] {
+        fs::write(dir.join(file), text).unwrap();
+        commit(&dir);
+        fill("disk").expect_code(0);
+        let outcome = bring(&scene, &[]).expect_code(code);
+        assert_eq!(outcome.stderr.contains("`working-tree-encoding`"), code != 0, "{outcome}");
+    }
 }
 
 #[test]

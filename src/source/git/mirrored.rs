@@ -358,6 +358,9 @@ impl RepositoryUpdate {
         }
         if let Some(head) = self.refs.head_commit() {
             self.repository.refuse_files_named_like_ids(&head).await?;
+            if let Some(before) = known.head_commit().filter(|before| *before != head) {
+                self.repository.refuse_new_encodings(&before, &head).await?;
+            }
         }
         if !refused.is_empty() {
             self.state = self.state.max(MirrorState::Behind);

@@ -6,6 +6,8 @@
 //! - *A new name or commit that git prefers to a known branch or tag*: the update is refused.
 //! - *A second commit with the same short id, and a branch or file with that name*: the branch is left out,
 //!   and the file is refused.
+//! - *An encoding in `.gitattributes` of the default branch*: the tools check that branch out first, and git does
+//!   not write files again that are the same in their `ref`. A new one is refused.
 //! - *Such names and commits in the mirror itself*: `--check` reports those that the origin does not have.
 
 use std::collections::BTreeMap;
@@ -26,7 +28,10 @@ const DEFAULT_BRANCH: [&str; 2] = ["origin", "origin/HEAD"];
 pub(super) type Shadowed = BTreeMap<String, CommitId>;
 
 fn taken_in_place_of(name: &str) -> ModuleFetchError {
-    let error = format!("git would take a new branch, tag, commit or file in place of `{name}`");
+    refused(format!("git would take a new branch, tag, commit or file in place of `{name}`"))
+}
+
+fn refused(error: impl Into<String>) -> ModuleFetchError {
     let hint = "to accept that, first delete the repository from the mirror";
     ExitCode::Verification.error(error).hint(hint).into()
 }
@@ -102,7 +107,7 @@ impl Repository {
     ) -> Result<(), ModuleFetchError> {
         /// Git prints no shorter ids, and honest names such as `2024` are often ambiguous.
         const SHORTEST: usize = 7;
-        let arguments = ["ls-tree", "-z", "--name-only", &head.to_string()];
+        let arguments = ["ls-tree", "-r", "-t", "-z", "--name-only", &head.to_string()];
         let names = self.workspace.git(Reach::Local, &arguments, Input::Nothing).await?;
         let names = String::from_utf8_lossy(&names);
         let ids = names.split('\0').filter_map(short_id).filter(|id| id.len() >= SHORTEST);
@@ -111,6 +116,24 @@ impl Repository {
         let found = String::from_utf8_lossy(&found);
         let ambiguous = found.lines().find_map(|line| line.strip_suffix(" ambiguous"));
         ambiguous.map_or(Ok(()), |id| Err(taken_in_place_of(id)))
+    }
+
+    /// Fails if the commit `after` has another `working-tree-encoding` for any files than `before`.
+    pub(super) async fn refuse_new_encodings(
+        &self,
+        before: &CommitId,
+        after: &CommitId,
+    ) -> Result<(), ModuleFetchError> {
+        let commits = [before, after].map(ToString::to_string);
+        let mut arguments =
+            vec!["diff-tree", "-r", "--text", "--name-only", "-Gworking-tree-encoding"];
+        arguments.extend([&commits[0], &commits[1], "--", ":(glob,icase)**/.gitattributes"]);
+        if self.workspace.git(Reach::Local, &arguments, Input::Nothing).await?.is_empty() {
+            return Ok(());
+        }
+        Err(refused(
+            "the default branch has a new `working-tree-encoding`, which can change the files of all versions",
+        ))
     }
 
     /// The commits that a short id can mean, also through tag objects.

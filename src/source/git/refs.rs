@@ -308,11 +308,14 @@ impl Refs {
         self.named.iter().filter(|(name, _)| !self.is_hidden(name))
     }
 
-    /// Whether the git of clients could prefer this ref to the tag or commit with the same name.
+    /// Whether the git of clients could prefer this ref to the tag or commit with the same name, or cannot have it
+    /// beside `origin/HEAD`.
     fn is_hidden(&self, name: &str) -> bool {
         let is_commit = |name: &str| pinned_commit(name).is_some();
         match name.strip_prefix(BRANCHES) {
-            Some(branch) => self.has_tag(branch) || is_commit(branch),
+            Some(branch) => {
+                self.has_tag(branch) || is_commit(branch) || branch.starts_with("HEAD/")
+            }
             None => name.strip_prefix(TAGS).is_some_and(is_commit),
         }
     }
@@ -482,6 +485,11 @@ mod tests {
         assert_eq!(all.head_text(), format!("{TWO}\n"));
         assert_eq!(all.list(), format!("{ONE}\trefs/tags/v1\n"));
         assert!(!all.packed().contains("refs/heads/"));
+    }
+
+    #[test]
+    fn branch_that_breaks_every_clone_is_not_served() {
+        assert_eq!(refs(&[(ONE, "refs/heads/HEAD/x")]).list(), "");
     }
 
     #[test]
