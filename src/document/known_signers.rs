@@ -113,6 +113,10 @@ impl KnownSigners {
         }
     }
 
+    pub fn forget(&mut self, addr: &ProviderAddr) {
+        self.providers.remove(addr);
+    }
+
     /// Removes the providers that are also in another list.
     pub fn forget_known(&mut self, other: &Self) {
         self.providers.retain(|addr, _| !other.providers.contains_key(addr));

@@ -86,17 +86,31 @@ fn it_does_not_replace_what_is_damaged_or_gone() {
     is_refused(&scene, [NET]);
 }
 
-#[test]
-fn accepting_a_new_key_does_not_excuse_it() {
+fn made_anew_by_a_stranger() -> ProviderSpec {
     let stranger = Signer::stranger();
     let key = json!([{ "key_id": stranger.key_id(), "ascii_armor": stranger.armor() }]);
-    let later = made_anew()
+    made_anew()
         .signing(Signing::Stranger)
-        .edit_download(move |document| document["signing_keys"]["gpg_public_keys"] = key.clone());
-    let scene = mirrored_then(net().version("1.0.0"), later);
+        .edit_download(move |document| document["signing_keys"]["gpg_public_keys"] = key.clone())
+}
+
+#[test]
+fn accepting_a_new_key_does_not_excuse_it() {
+    let scene = mirrored_then(net().version("1.0.0"), made_anew_by_a_stranger());
     is_refused(&scene, ["--accept-new-keys", "--platform", OTHER, NET]);
     fs::remove_file(archive(&scene)).unwrap();
     is_refused(&scene, ["--accept-new-keys", NET]);
+}
+
+#[test]
+fn new_machine_refuses_it_with_another_key_however_often_it_tries() {
+    let mut scene = mirrored_then(net().version("1.0.0"), made_anew_by_a_stranger());
+    scene.cx.env("XDG_DATA_HOME", scene.cx.path("data-of-another-machine"));
+    let before = packages(&scene);
+    for _ in 0..2 {
+        scene.mirror([NET, "--no-cache"]).expect_code(10);
+        assert_eq!(packages(&scene), before);
+    }
 }
 
 #[test]

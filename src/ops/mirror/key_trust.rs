@@ -232,7 +232,11 @@ impl KeyTrust {
         new_keys: NewKeys,
         reporter: &dyn Reporter,
     ) -> Result<(), StoreError> {
-        let learnt = self.learnt().clone();
+        let mut learnt = self.learnt().clone();
+        // Otherwise the next run would know the key that this one has refused, and accept it.
+        for addr in self.refused.lock().unwrap_or_else(PoisonError::into_inner).iter() {
+            learnt.forget(addr);
+        }
         let save = async |file: &SignerFile| match new_keys {
             NewKeys::Accept => add(file, &learnt).await,
             NewKeys::Refuse => add_first(file, learnt.clone()).await,
