@@ -494,3 +494,21 @@ fn verify_reports_a_local_caller_that_init_would_install_again() {
         scene.cx.run(["verify"]).expect_code(0);
     }
 }
+
+#[test]
+fn verify_reports_a_downloaded_module_in_place_of_a_local_one() {
+    let scene = scene();
+    let far = format!("{HOST}/acme/far/any");
+    let calls = |source: &str| {
+        let other = format!("module \"other\" {{ source = \"{far}\" }}\n");
+        scene.cx.write("main.tf", format!("{other}module \"m\" {{ source = \"{source}\" }}\n"));
+    };
+    scene.cx.write("near/main.tf", "");
+    calls(&far);
+    scene.cx.run(["install"]).expect_code(0);
+    calls("./near");
+    scene.cx.run(["lock"]).expect_code(0);
+    let outcome = scene.cx.run(["verify"]).expect_code(10);
+    assert!(outcome.stdout.contains("another source is installed"), "{outcome}");
+    scene.cx.run(["verify", "--fix"]).expect_code(0);
+}

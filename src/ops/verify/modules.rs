@@ -261,17 +261,21 @@ impl Installed<'_> {
     }
 
     /// Checks the record of a local call. The tools use the directory in the record and ignore the
-    /// source.
-    fn local(&self, key: &str, module: &TreeModule) -> Option<Finding> {
+    /// source. A downloaded module in its place may mean that they compute another source.
+    fn local(&self, key: &CallKey, module: &TreeModule) -> Option<Finding> {
         let source = module.source.as_ref().filter(|it| matches!(it, ModuleSource::Local(_)))?;
-        let Some(record) = self.manifest.records.get(key).filter(|it| it.serves(source, None))
-        else {
+        let record = self.manifest.records.get(key);
+        let finding = Finding::new(FindingKind::Mismatch, subject(key, &source.redacted(), None));
+        if let Some(record) = record.filter(|it| !it.source.starts_with('.')) {
+            let finding = finding.at(&self.place.dir_of(key)).got(&masked_url(&record.source));
+            return Some(finding.expected(source).because("another source is installed"));
+        }
+        let Some(record) = record.filter(|it| it.serves(source, None)) else {
             return self.unrecorded(key, source);
         };
         if self.place.is_same_dir(&record.dir, &module.dir) {
             return None;
         }
-        let finding = Finding::new(FindingKind::Mismatch, subject(key, &source.redacted(), None));
         let finding = finding.at(&self.root.dir.join(&module.dir));
         let finding = finding.got(&record.dir).expected(&module.dir);
         Some(finding.because(OTHER_DIRECTORY))

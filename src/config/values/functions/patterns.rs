@@ -25,7 +25,8 @@ const COMPILED: usize = 30;
 static COMMON: LazyLock<Regex> = LazyLock::new(|| {
     const LETTER: &str = r#"[0-9A-Za-z _/:@,=#%!'"<>~&;-]|\\[.+*?()|\[\]{}^$/ds-]|\\w"#;
     const CLASS: &str = r"\[\^?(?:[0-9A-Za-z]-[0-9A-Za-z]|[0-9A-Za-z _./:@,=#%+*]|\\[dsw./-])+-?\]";
-    const COUNT: &str = r"(?:[*+?]|\{[0-9]{1,2}(?:,[0-9]{0,2})?\})?\??";
+    // With a leading zero, Go reads a count as text.
+    const COUNT: &str = r"(?:[*+?]|\{[1-9]?[0-9](?:,(?:[1-9]?[0-9])?)?\})?\??";
     const GROUP: &str = r"\((?:\?:|\?P<[a-z_]+>)?|\)\??";
     known(&format!(r"(?:{LETTER}|\.|{CLASS}){COUNT}|{GROUP}|[|^$]"))
 });
@@ -141,6 +142,8 @@ mod tests {
             r"\pL",
             r"\Qa\E",
             "a{,2}",
+            "a{01}",
+            "a{1,02}",
             r"\101",
             "a{2}{3}",
             "a**",
