@@ -294,7 +294,7 @@ impl ModuleWalk {
     fn read(&mut self, ready: Vec<Ready>) {
         let mut next = Vec::new();
         for ready in ready {
-            match ready.ancestor() {
+            match self.check_limits().and_then(|()| ready.ancestor()) {
                 Ok(above) => next.push((self.wanted(&ready, &above), ready, Arc::new(above))),
                 Err(problem) => self.fail(&ready.key, &ready.place, problem),
             }
@@ -320,11 +320,15 @@ impl ModuleWalk {
     /// Adds a module's calls to the total before they are evaluated.
     fn admit(&mut self, module: Arc<ParsedModule>) -> Result<Arc<ParsedModule>, ModuleProblem> {
         self.calls = self.calls.saturating_add(module.call_count());
+        self.check_limits().map(|()| module)
+    }
+
+    /// Once a limit is exceeded, no more files are read.
+    fn check_limits(&self) -> Result<(), ModuleProblem> {
         if self.calls > MAX_MODULES {
             return Err(ModuleProblem::TooMany(MAX_MODULES));
         }
-        self.reader.check_size()?;
-        Ok(module)
+        self.reader.check_size()
     }
 
     /// The boundary for reading a module: its package, or the repository if the module is on the

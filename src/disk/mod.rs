@@ -88,7 +88,7 @@ pub use stamp::{
 };
 pub use system::{have_same_owner, link_to_dir};
 pub use temp::{TempFile, is_temp_file};
-pub use time_budget::{TimeBudget, TimedStep, follow_links};
+pub use time_budget::{InTime, TimeBudget, TimedStep, follow_links};
 pub use tree::{TreeContent, copy_whole_tree, tree_content};
 pub use wait::{when_downloaded, when_free};
 pub use way::{Way, real_path};

@@ -57,6 +57,19 @@ impl TimedStep<'_> {
     }
 }
 
+/// Fails once a step is too late. It stops a decompressor that reads for a long time without any output.
+#[derive(Debug)]
+pub struct InTime<'s, R>(pub R, pub Option<&'s TimedStep<'s>>);
+
+impl<R: io::Read> io::Read for InTime<'_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        if self.1.is_some_and(TimedStep::is_too_late) {
+            return Err(io::ErrorKind::TimedOut.into());
+        }
+        self.0.read(buffer)
+    }
+}
+
 impl Drop for TimedStep<'_> {
     fn drop(&mut self) {
         self.budget.add(self.start.elapsed());

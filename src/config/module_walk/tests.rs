@@ -256,3 +256,14 @@ fn sources_that_differ_only_in_masked_parts_are_not_a_circle() {
     let problem = walk.failures[0].problem.to_string();
     assert!(problem.contains("calls itself: `https://h/x.zip?name=***`"), "{problem}");
 }
+
+#[test]
+fn nothing_is_read_after_the_limit_of_calls() {
+    let calls = |count: usize| (0..count).map(|number| call(&format!("m{number}"), "./many"));
+    let root = calls(AT_ONCE).collect::<String>() + &call("z", "./broken");
+    let many: String = calls(MAX_MODULES).collect();
+    let files = [("main.tf", &*root), ("many/main.tf", &many), ("broken/main.tf", "{")];
+    let failure = walk(&files, Tool::Terraform).failures.pop().unwrap();
+    assert_eq!(failure.key, "z");
+    assert!(matches!(failure.problem, ModuleProblem::TooMany(_)), "{}", failure.problem);
+}

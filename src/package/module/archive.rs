@@ -82,7 +82,7 @@ pub(super) fn unpack_within(
     let step = time.begin();
     let unpacked = match format {
         _ if step.is_too_late() => Err(ModuleArchiveError::TooSlow),
-        ModuleFormat::Zip => zip::unpack(path, &mut target),
+        ModuleFormat::Zip => zip::unpack(path, &mut target, &step),
         ModuleFormat::TarGz | ModuleFormat::TarBz2 | ModuleFormat::TarXz => {
             tar::unpack(path, format, &mut target, &step)
         }

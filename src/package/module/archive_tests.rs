@@ -99,6 +99,22 @@ fn time_ends_an_archive_of_empty_streams_and_all_after_it() {
 }
 
 #[test]
+fn time_ends_a_zip_archive_within_an_entry() {
+    use std::time::Duration;
+
+    let dir = tempfile::tempdir().unwrap();
+    let (files, archive) = (dir.path().join("files"), dir.path().join("archive"));
+    std::fs::create_dir(&files).unwrap();
+    std::fs::write(files.join("main.tf"), "# text").unwrap();
+    super::pack_module(&files, std::fs::File::create(&archive).unwrap(), small()).unwrap();
+    for (time, is_enough) in [(Duration::MAX, true), (Duration::ZERO, false)] {
+        let time = crate::disk::TimeBudget::new(time, Duration::ZERO);
+        let mut target = super::ModuleTarget::new(&files, small());
+        assert_eq!(super::zip::unpack(&archive, &mut target, &time.begin()).is_ok(), is_enough);
+    }
+}
+
+#[test]
 fn what_belongs_to_git_is_left_out_however_it_is_spelt() {
     let names = [
         ".git/config",

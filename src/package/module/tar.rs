@@ -14,7 +14,7 @@ use tar::{Archive, Entry};
 use super::archive_error::ModuleArchiveError;
 use super::format::ModuleFormat;
 use super::target::ModuleTarget;
-use crate::disk::{TimedStep, open_file};
+use crate::disk::{InTime, TimedStep, open_file};
 use crate::package::archive::display_name;
 
 /// The memory limit for an xz stream in KiB. Its highest level needs 65 MiB.
@@ -32,7 +32,7 @@ pub(super) fn unpack(
 ) -> Result<(), ModuleArchiveError> {
     let file = open_file(path)
         .map_err(|source| ModuleArchiveError::Read { path: path.to_owned(), source })?;
-    let file = BufReader::new(InTime { file, step });
+    let file = BufReader::new(InTime(file, Some(step)));
     let stream: Box<dyn Read> = match format {
         ModuleFormat::TarBz2 => Box::new(MultiBzDecoder::new(file)),
         ModuleFormat::TarXz => Box::new(XzReader::new_mem_limit(file, true, XZ_MEMORY)),
@@ -41,22 +41,6 @@ pub(super) fn unpack(
     let limit = target.byte_limit().saturating_mul(2).saturating_add(OVERHEAD);
     let mut reader = Reader { format, target, extension: Extension::default() };
     reader.read(stream.take(limit))
-}
-
-/// Stops a decompressor that reads for a long time without any output.
-struct InTime<'s, R> {
-    file: R,
-    step: &'s TimedStep<'s>,
-}
-
-impl<R: Read> Read for InTime<'_, R> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if self.step.is_too_late() {
-            Err(io::ErrorKind::TimedOut.into())
-        } else {
-            self.file.read(buffer)
-        }
-    }
 }
 
 /// What the extended headers say about the next entry.

@@ -62,9 +62,7 @@ pub enum ModuleFetchError {
     },
     #[error("a downloaded module refers to the local disk")]
     DiskOfOthers,
-    #[error(
-        "stopped `git {step}`: it took more than {seconds} seconds, too long for a repository of this size"
-    )]
+    #[error("stopped `git {step}`: it reached the time limit of {seconds} seconds")]
     GitTime {
         /// The subcommand.
         step: String,
