@@ -11,7 +11,7 @@ use std::io;
 use std::ops::Deref;
 use std::path::{Component, Path, PathBuf};
 
-use crate::disk::{DiskError, StickyBit, Way, refuse_foreign_below, system};
+use crate::disk::{DiskError, StickyBit, Way, system};
 
 /// A symbolic link on the way to a file.
 #[derive(Debug, thiserror::Error)]
@@ -123,12 +123,6 @@ impl RootedPath {
         }
         self.make_parents()?;
         make_dir(&self.path)
-    }
-
-    /// Fails if other users could exchange this directory, or change what is in it.
-    pub fn refuse_foreign(&self) -> Result<(), DiskError> {
-        self.refuse_foreign_ways()?;
-        refuse_foreign_below(self)
     }
 
     /// Fails if a directory on the way to the path is open to other users, who could exchange what is in

@@ -344,6 +344,31 @@ fn default_branch_gets_new_attributes_but_no_encoding_from_a_disk() {
 }
 
 #[test]
+fn default_branch_gets_no_malformed_tree_from_a_disk() {
+    let scene = mirror_modules::scene();
+    let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+    let dir = scene.cx.path("vpc");
+    // The tag keeps the run from checking the default branch out.
+    scene.cx.write("root/main.tf", call("vpc", &format!("{source}?ref=v1")));
+    let fill = |to| scene.run(["mirror", "--no-cache", "--to", to, "--root", "root"]);
+    fill("far").expect_code(0);
+    let output = |arguments: &[&str]| super::module_scene::git(&dir, arguments);
+    let blob = output(&["rev-parse", "main:main.tf"]);
+    let id = (0..20).map(|at| u8::from_str_radix(&blob[2 * at..][..2], 16).unwrap());
+    let id: Vec<u8> = id.collect();
+    for (entry, code) in [("100644 a/b", 10), ("160000 .gitattributes", 10), ("100644 a", 0)] {
+        let tree = [entry.as_bytes(), b"\0", &id, b"100644 main.tf\0", &id].concat();
+        fs::write(dir.join(".git/tree"), tree).unwrap();
+        let tree = output(&["hash-object", "-w", "--literally", "-ttree", ".git/tree"]);
+        let commit = output(&["commit-tree", "-pv1", "-mx", &tree]);
+        git(&dir, &["update-ref", "refs/heads/main", &commit]);
+        fill("disk").expect_code(0);
+        bring(&scene, &[]).expect_code(code);
+        fs::remove_dir_all(scene.cx.work().join("disk")).unwrap();
+    }
+}
+
+#[test]
 fn check_fails_if_only_the_mirror_has_a_commit_that_hides_a_branch() {
     let scene = mirror_modules::scene();
     let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);

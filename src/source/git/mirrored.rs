@@ -18,6 +18,19 @@ use super::source::GitSource;
 use crate::document::CommitId;
 use crate::source::ModuleFetchError;
 
+/// Mistakes in the author or date of a commit, which old histories have and clones accept.
+const OLD_MISTAKES: [&str; 9] = [
+    "badDate",
+    "badEmail",
+    "badName",
+    "badTimezone",
+    "missingEmail",
+    "missingNameBeforeEmail",
+    "missingSpaceBeforeDate",
+    "missingSpaceBeforeEmail",
+    "zeroPaddedDate",
+];
+
 /// Whether an update changed a repository.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RepositoryChange {
@@ -358,8 +371,9 @@ impl RepositoryUpdate {
         }
         if let Some(head) = self.refs.head_commit() {
             self.repository.refuse_files_named_like_ids(&head).await?;
-            if let Some(before) = known.head_commit().filter(|before| *before != head) {
-                self.repository.refuse_new_encodings(&before, &head).await?;
+            let before = known.head_commit();
+            if before.as_ref() != Some(&head) {
+                self.repository.check_default_branch(before.as_ref(), &head).await?;
             }
         }
         if !refused.is_empty() {
@@ -399,7 +413,11 @@ impl Repository {
     /// Checks that all objects of branches and tags exist. With `every_object`, also verifies each
     /// object.
     pub(super) async fn check(&self, every_object: bool) -> Result<(), ModuleFetchError> {
-        let mut arguments = vec!["fsck", "--no-progress", "--no-dangling"];
+        // A slash in the name of a file makes a checkout keep or lose other files.
+        let mut arguments = vec!["-c", "fsck.fullPathname=error"];
+        let harmless = OLD_MISTAKES.map(|mistake| format!("fsck.{mistake}=ignore"));
+        arguments.extend(harmless.iter().flat_map(|setting| ["-c", setting]));
+        arguments.extend(["fsck", "--no-progress", "--no-dangling"]);
         if !every_object {
             arguments.push("--connectivity-only");
         }

@@ -6,8 +6,8 @@
 //! - *A new name or commit that git prefers to a known branch or tag*: the update is refused.
 //! - *A second commit with the same short id, and a branch or file with that name*: the branch is left out,
 //!   and the file is refused.
-//! - *An encoding in `.gitattributes` of the default branch*: the tools check that branch out first, and git does
-//!   not write files again that are the same in their `ref`. A new one is refused.
+//! - *A malformed tree on the default branch, or an encoding in its `.gitattributes`*: the tools check that branch
+//!   out first, and git then writes only what seems to differ in their `ref`. Both are refused.
 //! - *Such names and commits in the mirror itself*: `--check` reports those that the origin does not have.
 
 use std::collections::BTreeMap;
@@ -118,21 +118,33 @@ impl Repository {
         ambiguous.map_or(Ok(()), |id| Err(taken_in_place_of(id)))
     }
 
-    /// Fails if the commit `after` has another `working-tree-encoding` for any files than `before`.
-    pub(super) async fn refuse_new_encodings(
+    /// Fails if the new commit `after` of the default branch can change what the tools get for other refs.
+    pub(super) async fn check_default_branch(
         &self,
-        before: &CommitId,
+        before: Option<&CommitId>,
         after: &CommitId,
     ) -> Result<(), ModuleFetchError> {
-        let commits = [before, after].map(ToString::to_string);
-        let mut arguments =
-            vec!["diff-tree", "-r", "--text", "--name-only", "-Gworking-tree-encoding"];
-        arguments.extend([&commits[0], &commits[1], "--", ":(glob,icase)**/.gitattributes"]);
-        if self.workspace.git(Reach::Local, &arguments, Input::Nothing).await?.is_empty() {
+        self.check(true).await.map_err(|error| ExitCode::Verification.error(error.to_string()))?;
+        let git = async |arguments: &[&str]| {
+            let output = self.workspace.git(Reach::Local, arguments, Input::Text(String::new()));
+            Ok::<_, ModuleFetchError>(String::from_utf8_lossy(&output.await?).trim().to_owned())
+        };
+        let before = match before {
+            Some(commit) => commit.to_string(),
+            None => git(&["mktree"]).await?,
+        };
+        let (after, files) = (after.to_string(), ":(glob,icase)**/.gitattributes");
+        let changes = async |filter| {
+            git(&["diff-tree", "-r", "--text", filter, &before, &after, "--", files]).await
+        };
+        // Git also reads attributes from a file that is listed as a submodule.
+        if changes("-Gworking-tree-encoding").await?.is_empty()
+            && !changes("--raw").await?.contains(" 160000 ")
+        {
             return Ok(());
         }
         Err(refused(
-            "the default branch has a new `working-tree-encoding`, which can change the files of all versions",
+            "the default branch may have a new `working-tree-encoding`, which can change the files of all versions",
         ))
     }
 
