@@ -2,7 +2,7 @@
 
 use std::fs::{self, File, Metadata};
 use std::io::{self, Read, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use sha2::{Digest, Sha256};
 
@@ -49,20 +49,25 @@ pub(super) fn copy_mode(original: &Metadata, to: &Path) -> Result<(), DiskError>
 }
 
 /// Copies all files below `from` to the empty directory `to`. A link to a file becomes a file with
-/// the same content.
+/// the same content. It must not lead out of `from`, because it could lead to the user's private files.
 pub fn copy_tree(from: &Path, to: &Path) -> Result<(), DiskError> {
+    let top = fs::canonicalize(from).map_err(DiskError::on("read the directory", from))?;
+    copy_below(&top, &top, to)
+}
+
+fn copy_below(top: &Path, from: &Path, to: &Path) -> Result<(), DiskError> {
     let unreadable = || DiskError::on("read the directory", from);
     for entry in fs::read_dir(from).map_err(unreadable())? {
         let entry = entry.map_err(unreadable())?;
         let (source, target) = (entry.path(), to.join(entry.file_name()));
         if entry.file_type().map_err(unreadable())?.is_dir() {
             fs::create_dir(&target).map_err(DiskError::on("create the directory", &target))?;
-            copy_tree(&source, &target)?;
+            copy_below(top, &source, &target)?;
         } else {
             // Pipes and devices cannot be copied, and opening one may block forever.
-            let is_file = source.metadata().is_ok_and(|found| found.is_file());
-            if !is_file {
-                let error = io::Error::new(io::ErrorKind::InvalidData, "it is not a regular file");
+            let is_own_file = |it: PathBuf| it.starts_with(top) && it.is_file();
+            if !fs::canonicalize(&source).is_ok_and(is_own_file) {
+                let error = io::Error::other("it is not a regular file of the package");
                 return Err(DiskError::on("copy", &source)(error));
             }
             copy_file(&source, &target)?;
@@ -104,10 +109,12 @@ mod tests {
         copy_tree(&from, &to).unwrap();
         assert_eq!(std::fs::read(to.join("d/file")).unwrap(), b"bytes");
         assert!(!to.join("link").is_symlink() && to.join("link").is_file());
-        symlink("d", from.join("directory")).unwrap();
-        let again = RootedPath::new(root.path()).join("again");
-        std::fs::create_dir(&again).unwrap();
-        assert!(copy_tree(&from, &again).is_err());
+        for target in ["d", "../to/d/file"] {
+            std::fs::remove_file(from.join("link")).unwrap();
+            symlink(target, from.join("link")).unwrap();
+            let again = tempfile::tempdir().unwrap();
+            assert!(copy_tree(&from, again.path()).is_err(), "{target}");
+        }
     }
 
     #[test]

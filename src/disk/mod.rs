@@ -84,7 +84,8 @@ pub use safe_path::{SafePath, SafePathError};
 pub use space::require_space;
 pub use stale::{has_temps_in_use, remove_stale_temps, remove_stale_temps_below};
 pub use stamp::{
-    FileStamp, dirs_below, refuse_foreign_below, seal_below, stamps_below, touch, wait_for_clock,
+    FileStamp, dirs_below, is_own_tree, refuse_foreign_below, seal_below, stamps_below, touch,
+    wait_for_clock,
 };
 pub use system::{have_same_owner, link_to_dir};
 pub use temp::{TempFile, is_temp_file};

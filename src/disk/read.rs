@@ -85,15 +85,13 @@ mod tests {
     #[cfg(target_os = "linux")]
     #[test]
     fn system_file_behind_a_link_has_only_the_size_that_it_reports() {
-        use crate::disk::{TempFile, copy_hashed, copy_tree, sha256};
+        use crate::disk::{TempFile, copy_hashed, sha256};
 
         let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         let link = from.path().join("link");
         std::os::unix::fs::symlink("/proc/self/status", &link).unwrap();
         let copy = TempFile::create_beside(&RootedPath::new(to.path()).join("a")).unwrap();
         assert_eq!(copy_hashed(&link, copy.file()).unwrap(), (sha256(&link).unwrap(), 0));
-        copy_tree(from.path(), to.path()).unwrap();
-        assert_eq!(std::fs::read(to.path().join("link")).unwrap(), b"");
         assert_eq!(read_capped(&link, 1).unwrap(), b"");
     }
 

@@ -133,6 +133,23 @@ pub fn refuse_foreign_below(dir: &Path) -> Result<(), DiskError> {
     visit(dir, &mut |name, metadata| refuse(&dir.join(name), metadata))
 }
 
+/// Whether a directory and all that is in it belong to this user or the administrator, and others cannot
+/// write to any of it. Links count as their owner's choice.
+pub fn is_own_tree(dir: &Path) -> bool {
+    let refuse = |path: &Path, found: &Metadata| {
+        let is_open =
+            !found.is_symlink() && system::is_open_to_others(path, found, StickyBit::Ignored);
+        if is_open || system::is_anothers(found) {
+            Err(io::ErrorKind::Other.into())
+        } else {
+            Ok(())
+        }
+    };
+    let top = [fs::symlink_metadata(dir), fs::metadata(dir)];
+    top.into_iter().all(|found| found.and_then(|it| refuse(dir, &it)).is_ok())
+        && visit(dir, &mut |name, found| refuse(&dir.join(name), found)).is_ok()
+}
+
 /// Dates all files below `dir` back by a few seconds and returns their stamps. Any later write then
 /// changes a file's stamp.
 pub fn seal_below(dir: &Path) -> Result<BTreeMap<String, FileStamp>, DiskError> {

@@ -6,12 +6,13 @@
 //!
 //! Attacks and answers:
 //! - a directory that lacks the plugin or contains anything but files: refused;
-//! - files that change after they were hashed: not prevented here; `terraform` and `tofu` use the
-//!   same directory and compare it with the lock file at each run.
+//! - another user who changes the files after they were hashed: such a package is marked, so that it is
+//!   copied and not linked;
+//! - links of such a user, which would put this user's private files into the copy: refused.
 
 use std::path::{Path, PathBuf};
 
-use crate::disk::{self, DiskError};
+use crate::disk::{self, DiskError, RootedPath};
 use crate::document::PackageId;
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::hash::{HashScheme, PackageHash};
@@ -27,6 +28,7 @@ pub struct UnpackedPackage {
     id: PackageId,
     path: PathBuf,
     h1: PackageHash,
+    is_shared: bool,
 }
 
 /// Why a directory is not a package.
@@ -34,6 +36,8 @@ pub struct UnpackedPackage {
 pub enum UnpackedPackageError {
     #[error("`{}` has no executable named `terraform-provider-{ty}`", path.display())]
     NoExecutable { path: PathBuf, ty: String },
+    #[error("other users can change `{}`, so links are not followed there", path.display())]
+    SharedLink { path: PathBuf, source: DiskError },
     #[error(transparent)]
     Disk(#[from] DiskError),
     #[error(transparent)]
@@ -47,6 +51,8 @@ impl Failure for UnpackedPackageError {
                 "put the package's files directly into `{}`, or remove that directory",
                 path.display()
             )),
+            Self::SharedLink { .. } => ExitCode::Verification
+                .hint("replace the link with a copy, or keep the package as an archive"),
             Self::Disk(source) => source.advice(),
             Self::Hash(source) => source.advice(),
         }
@@ -57,6 +63,13 @@ impl UnpackedPackage {
     /// Accepts the directory `path` for package `id` if it contains the plugin. Blocks, and reads
     /// all files.
     pub fn examine(id: PackageId, path: PathBuf) -> Result<Self, UnpackedPackageError> {
+        let whole = RootedPath::new(path.ancestors().last().unwrap_or(&path)).at(&path);
+        let is_shared = whole.refuse_foreign_ways().is_err() || !disk::is_own_tree(&path);
+        if is_shared
+            && let Err(source) = whole.refuse_all_links().and_then(|()| disk::stamps_below(&path))
+        {
+            return Err(UnpackedPackageError::SharedLink { path, source });
+        }
         let names = disk::file_names(&path)?;
         let is_plugin =
             |name: &String| is_plugin_name(name, id.addr.ty()) && path.join(name).is_file();
@@ -65,7 +78,12 @@ impl UnpackedPackage {
             return Err(UnpackedPackageError::NoExecutable { path, ty });
         }
         let h1 = h1_of_directory(&path)?;
-        Ok(Self { id, path, h1 })
+        Ok(Self { id, path, h1, is_shared })
+    }
+
+    /// Whether other users can change or exchange its files.
+    pub fn is_shared(&self) -> bool {
+        self.is_shared
     }
 
     pub fn id(&self) -> &PackageId {
@@ -127,6 +145,32 @@ mod tests {
         std::os::unix::fs::symlink("/", root.path().join("link")).unwrap();
         let refused = UnpackedPackage::examine(id(), root.path().to_owned());
         assert!(matches!(refused, Err(UnpackedPackageError::Hash(_))));
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn links_are_followed_only_if_others_cannot_have_made_them() {
+        use std::os::unix::fs::{PermissionsExt as _, symlink};
+
+        let temp = tempfile::tempdir().unwrap();
+        let root = temp.path().canonicalize().unwrap();
+        for dir in ["private", "mirror/files"] {
+            std::fs::create_dir_all(root.join(dir)).unwrap();
+        }
+        std::fs::write(root.join("private/terraform-provider-net"), "").unwrap();
+        symlink("../private", root.join("mirror/link")).unwrap();
+        let plugin = root.join("mirror/files/terraform-provider-net");
+        symlink("../../private/terraform-provider-net", plugin).unwrap();
+        let examine = |name| UnpackedPackage::examine(id(), root.join("mirror").join(name));
+        assert!(["link", "files"].iter().all(|name| !examine(name).unwrap().is_shared()));
+        let open = std::fs::Permissions::from_mode(0o777);
+        std::fs::set_permissions(root.join("mirror"), open).unwrap();
+        for name in &["link", "files"] {
+            assert!(
+                matches!(examine(name), Err(UnpackedPackageError::SharedLink { .. })),
+                "{name}"
+            );
+        }
     }
 
     #[test]

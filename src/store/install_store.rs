@@ -155,9 +155,8 @@ impl InstallStore {
     ) -> Result<InstalledPackage, StoreError> {
         let staged = self.staging(package.id())?;
         let h1 = package.h1().clone();
-        let top = package.path().ancestors().last().unwrap_or(package.path());
         let is_linked = self.links == Links::Made
-            && RootedPath::new(top).at(package.path()).refuse_foreign().is_ok()
+            && !package.is_shared()
             && disk::link_to_dir(package.path(), &staged.path().join(LINK)).is_ok();
         if is_linked {
             return Ok(self.ready(package.id(), h1, Content::Link(staged)));

@@ -185,7 +185,7 @@ impl PluginCache {
         let (entry, place) = (self.entries.dir(id), store.dir(id));
         // A link that reaches the entry indirectly could point elsewhere later.
         let is_entry = !place.is_symlink() && is_same(&entry, &place);
-        let private = entry.refuse_foreign();
+        let private = entry.refuse_foreign_ways().and_then(|()| disk::refuse_foreign_below(&entry));
         if is_entry || (private.is_ok() && self.is_linked_from(id, store)) {
             return Ok(());
         }
