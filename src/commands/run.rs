@@ -71,6 +71,10 @@ fn carry_out(
     environment: &Environment,
     printer: &Printer,
 ) -> Result<Option<ExitCode>, CommandError> {
+    if let Some(name) = environment.unreadable() {
+        let error = format!("the environment variable `{name}` is not valid UTF-8");
+        return Err(CommandError::usage(error, "change its value, or unset it"));
+    }
     let (command, last_printer) = (cli.command.name(), printer.clone());
     let interruption = Interruption::watch(move || {
         last_printer.remove_bars();

@@ -5,6 +5,7 @@
 //! each constant says how an empty value is treated.
 
 use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::path::PathBuf;
 
 /// The CLI configuration file to read instead of the default ones. Ignored if empty.
@@ -211,19 +212,35 @@ pub const NO_COLOR: &str = "NO_COLOR";
 /// Turns on colours unless empty or `0`.
 pub const CLICOLOR_FORCE: &str = "CLICOLOR_FORCE";
 
+/// The starts of variables that decide what the tools load. Ignoring one would make a check look elsewhere.
+const DECISIVE: [&str; 6] = ["TF_", "TERRAFORM_", "OPENTOFU_", "PROVENDER_", "XDG_", HOME];
+
 /// A snapshot of the environment variables, without values that are not Unicode.
 #[derive(Debug, Clone, Default)]
 pub struct Environment {
     variables: BTreeMap<String, String>,
     order: Vec<String>,
+    unreadable: Option<String>,
 }
 
 impl Environment {
     /// Takes a snapshot of this process's environment.
     pub fn of_process() -> Self {
-        std::env::vars_os()
-            .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
-            .collect()
+        let mut unreadable = None;
+        let text = |(name, value): (OsString, OsString)| {
+            let (name, value) = (name.into_string().ok()?, value.into_string().ok());
+            if value.is_none() && DECISIVE.iter().any(|start| name.starts_with(start)) {
+                unreadable = Some(name.clone());
+            }
+            Some((name, value?))
+        };
+        let environment: Self = std::env::vars_os().filter_map(text).collect();
+        Self { unreadable, ..environment }
+    }
+
+    /// A variable that must not be ignored, but whose value is not Unicode.
+    pub fn unreadable(&self) -> Option<&str> {
+        self.unreadable.as_deref()
     }
 
     /// The value of `name`, even if it is empty.

@@ -155,3 +155,22 @@ fn a_source_takes_nothing_from_files_that_may_hold_secrets() {
     scene.cx.write("main.tf", call("m", source));
     scene.install(["--tool", "tofu"]).expect_code(0);
 }
+
+#[cfg(unix)]
+#[test]
+fn variable_that_the_tools_would_use_is_not_ignored_for_its_bytes() {
+    use std::os::unix::ffi::OsStrExt as _;
+
+    for (name, code) in [("TF_DATA_DIR", 2), ("TF_VAR_v", 2), ("PROVENDER_CONFIG", 2), ("OTHER", 0)]
+    {
+        let mut scene = scene();
+        scene.cx.write("main.tf", "");
+        scene.cx.env(name, std::ffi::OsStr::from_bytes(b"prod\xff"));
+        let outcome = scene.cx.run(["install"]).expect_code(code);
+        assert_eq!(
+            outcome.stderr.contains(&format!("`{name}` is not valid")),
+            code != 0,
+            "{outcome}"
+        );
+    }
+}
