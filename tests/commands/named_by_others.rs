@@ -340,6 +340,25 @@ fn git_logins_for_any_host_go_to_no_host_that_others_name() {
 
 #[cfg(unix)]
 #[test]
+fn text_before_the_settings_of_git_hides_none_of_them() {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    let mut guarded = Guarded::new();
+    guarded.logins("");
+    guarded.git_settings("[http]\nextraHeader = Authorization: Basic Y2k6aHVudGVyMg==\n");
+    let (bin, path) = (guarded.scene.cx.path("wrapper"), std::env::var("PATH").unwrap());
+    fs::create_dir(&bin).unwrap();
+    let script = "case \"$*\" in *--list*) echo banner;; esac\nexec git \"$@\"";
+    fs::write(bin.join("git"), format!("#!/bin/sh\nPATH='{path}'\n{script}\n")).unwrap();
+    fs::set_permissions(bin.join("git"), fs::Permissions::from_mode(0o755)).unwrap();
+    guarded.scene.cx.env("PATH", format!("{}:{path}", bin.display()));
+    guarded.scene.cx.env("GIT_CONFIG_NOSYSTEM", "1");
+    let repository = guarded.repository("private/net.git", HIDDEN, None);
+    guarded.is_logged_in_for_the_user_alone(&repository);
+}
+
+#[cfg(unix)]
+#[test]
 fn askpass_is_not_asked_for_a_host_that_others_name() {
     use std::os::unix::fs::PermissionsExt as _;
 

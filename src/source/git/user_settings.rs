@@ -43,7 +43,9 @@ impl Workspace {
         source: &GitSource,
     ) -> Result<UserSettings, ModuleFetchError> {
         let remotes = [source.address(), ALIAS].map(|url| format!("remote.origin.url={url}"));
-        let list = ["-c", &remotes[0], "-c", &remotes[1], "config", "--null", "--list"];
+        // A trace or a wrapper may print first. That then spoils an origin, and not the name of a setting.
+        let list =
+            ["-c", &remotes[0], "-c", &remotes[1], "config", "--null", "--show-origin", "--list"];
         let listed = self.git(Reach::Local, &list, Input::Nothing);
         Ok(UserSettings(String::from_utf8_lossy(&listed.await?).into_owned()))
     }
@@ -91,7 +93,7 @@ impl UserSettings {
         let url = base.strip_prefix("https::").or_else(|| base.strip_prefix("http::"));
         let base = url.filter(|url| url.starts_with("http")).unwrap_or(base);
         // For git, a backslash can be part of a login. For a URL parser, it ends the host.
-        let login = base.rfind('@').filter(|_| is_web(base) || base.starts_with("ftp"));
+        let login = base.rfind('@').filter(|end| is_web(base) || has_password(&base[..*end]));
         let (login, after) = base.split_at(login.unwrap_or(0));
         let base = login.replace('\\', "%5C") + after;
         let address = format!("{base}{rest}");
@@ -102,6 +104,12 @@ impl UserSettings {
         let server = |text: &str| place_of(&Url::parse(text).ok()?);
         Ok(Some(Replacement { names_server: server(&base) == server(&address), address }))
     }
+}
+
+/// Whether the start of an address, up to its `@`, ends with a password.
+fn has_password(start: &str) -> bool {
+    let url = start.split_once("::").map_or(start, |(_, url)| url);
+    url.split_once("://").map_or(url, |(_, login)| login).contains(':')
 }
 
 /// The section and name of a setting, unless a URL between them limits it to some hosts.
@@ -163,7 +171,10 @@ mod tests {
         };
         let address = "https://CORP%5Cu:p%5Cw@h/a".to_owned();
         assert_eq!(replace(r"https://CORP\u:p\w@"), Some((address, false)));
-        assert_eq!([replace("https://u:p/w@"), replace("ftps://u:pw@")], [None, None]);
+        for base in ["https://u:p/w@", "FTPS://u:pw@", "http::u:pw@", "git+https://u:pw@"] {
+            assert_eq!(replace(base), None, "{base}");
+        }
+        assert!(["git@", "ssh://git@", "gcrypt::git@"].iter().all(|it| replace(it).is_some()));
     }
 
     #[test]
