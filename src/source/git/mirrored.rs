@@ -369,9 +369,8 @@ impl RepositoryUpdate {
             self.refs.head.clone_from(&known.head);
             refused.push("HEAD".to_owned());
         }
-        if let Some(head) = self.refs.head_commit() {
+        for (before, head) in self.refs.first_checkouts(&known) {
             self.repository.refuse_files_named_like_ids(&head).await?;
-            let before = known.head_commit();
             if before.as_ref() != Some(&head) {
                 self.repository.check_default_branch(before.as_ref(), &head).await?;
             }

@@ -122,7 +122,18 @@ impl Refs {
         }
     }
 
-    pub(super) fn head_commit(&self) -> Option<CommitId> {
+    /// The commits that a clone may check out first, each after its `known` one. Without a default branch, the
+    /// settings of a client choose one.
+    pub(super) fn first_checkouts(&self, known: &Self) -> Vec<(Option<CommitId>, CommitId)> {
+        if let Some(head) = self.head_commit() {
+            return vec![(known.head_commit(), head)];
+        }
+        let branches = self.named.keys().filter_map(|name| name.strip_prefix(BRANCHES));
+        let commits = |name| Some((known.commit(BRANCHES, name), self.commit(BRANCHES, name)?));
+        branches.filter_map(commits).collect()
+    }
+
+    fn head_commit(&self) -> Option<CommitId> {
         match self.head.as_ref()? {
             Head::Branch(name) => self.commit(BRANCHES, name),
             Head::Commit(commit) => Some(commit.clone()),
@@ -485,6 +496,15 @@ mod tests {
         assert_eq!(all.head_text(), format!("{TWO}\n"));
         assert_eq!(all.list(), format!("{ONE}\trefs/tags/v1\n"));
         assert!(!all.packed().contains("refs/heads/"));
+    }
+
+    #[test]
+    fn without_a_default_branch_a_clone_may_check_out_any() {
+        let with_head =
+            |head| refs(&[("ref:", head), (ONE, "refs/heads/a"), (TWO, "refs/heads/b")]);
+        for (head, count) in [("refs/heads/a\tHEAD", 1), ("refs/heads/missing\tHEAD", 2)] {
+            assert_eq!(with_head(head).first_checkouts(&Refs::default()).len(), count);
+        }
     }
 
     #[test]
