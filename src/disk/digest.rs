@@ -19,6 +19,10 @@ const LARGE: u64 = 1 << 30;
 
 /// Opens a package for reading, if it is not too large.
 pub(super) fn open_package(path: &Path) -> io::Result<io::Take<File>> {
+    // It could lead to a private file, of which that user could then read the copy.
+    if path.symlink_metadata().is_ok_and(|it| it.is_symlink() && system::is_anothers(&it)) {
+        return Err(io::Error::other("it is a link of another user"));
+    }
     let file = open_file(path)?;
     let found = file.get_ref().metadata()?;
     if found.len() > LARGEST {
@@ -58,6 +62,19 @@ pub fn sha256_of_path(path: &Path) -> Sha256Digest {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[cfg(unix)]
+    #[test]
+    fn link_of_another_user_is_not_followed() {
+        let dir = tempfile::tempdir().unwrap();
+        let link = dir.path().join("link");
+        std::fs::write(dir.path().join("private"), "").unwrap();
+        std::os::unix::fs::symlink("private", &link).unwrap();
+        sha256(&link).unwrap();
+        // Only the administrator can give files away.
+        let is_given = std::os::unix::fs::lchown(&link, Some(65534), None).is_ok();
+        assert_eq!(sha256(&link).is_err(), is_given);
+    }
 
     #[test]
     fn digest_is_that_of_the_whole_file() {

@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime, SystemTimeError, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
 
-use crate::disk::{DiskError, RootedPath, StickyBit, system};
+use crate::disk::{DiskError, RootedPath, StickyBit, Way, system};
 
 /// How far files are dated back, so that later changes cannot fall into the same tick of a coarse
 /// clock.
@@ -134,20 +134,27 @@ pub fn refuse_foreign_below(dir: &Path) -> Result<(), DiskError> {
 }
 
 /// Whether a directory and all that is in it belong to this user or the administrator, and others cannot
-/// write to any of it. Links count as their owner's choice.
+/// write to any of it. The same holds for the ways of its links.
 pub fn is_own_tree(dir: &Path) -> bool {
-    let refuse = |path: &Path, found: &Metadata| {
-        let is_open =
-            !found.is_symlink() && system::is_open_to_others(path, found, StickyBit::Ignored);
-        if is_open || system::is_anothers(found) {
-            Err(io::ErrorKind::Other.into())
-        } else {
-            Ok(())
-        }
+    let is_own = |path: &Path, sticky| {
+        let is_closed =
+            |it: &Metadata| it.is_symlink() || !system::is_open_to_others(path, it, sticky);
+        path.symlink_metadata().is_ok_and(|it| !system::is_anothers(&it) && is_closed(&it))
     };
-    let top = [fs::symlink_metadata(dir), fs::metadata(dir)];
-    top.into_iter().all(|found| found.and_then(|it| refuse(dir, &it)).is_ok())
-        && visit(dir, &mut |name, found| refuse(&dir.join(name), found)).is_ok()
+    let leads_to_own = |path: &Path| {
+        Way::of(path).is_ok_and(|way| {
+            let mut above = way.turns.iter().chain([&way.target]).flat_map(|it| it.ancestors());
+            is_own(&way.target, StickyBit::Ignored)
+                && above.all(|it| is_own(it, StickyBit::Suffices))
+        })
+    };
+    let mut refuse = |name: &str, found: &Metadata| {
+        let path = dir.join(name);
+        let is_safe =
+            is_own(&path, StickyBit::Ignored) && (!found.is_symlink() || leads_to_own(&path));
+        if is_safe { Ok(()) } else { Err(io::ErrorKind::Other.into()) }
+    };
+    leads_to_own(dir) && visit(dir, &mut refuse).is_ok()
 }
 
 /// Dates all files below `dir` back by a few seconds and returns their stamps. Any later write then

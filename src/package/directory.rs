@@ -163,13 +163,15 @@ mod tests {
         symlink("../../private/terraform-provider-net", plugin).unwrap();
         let examine = |name| UnpackedPackage::examine(id(), root.join("mirror").join(name));
         assert!(["link", "files"].iter().all(|name| !examine(name).unwrap().is_shared()));
-        let open = std::fs::Permissions::from_mode(0o777);
-        std::fs::set_permissions(root.join("mirror"), open).unwrap();
-        for name in &["link", "files"] {
-            assert!(
-                matches!(examine(name), Err(UnpackedPackageError::SharedLink { .. })),
-                "{name}"
-            );
+        for dir in ["mirror", "private"] {
+            let set = |mode| {
+                std::fs::set_permissions(root.join(dir), std::fs::Permissions::from_mode(mode))
+            };
+            set(0o777).unwrap();
+            let is_refused =
+                |name| matches!(examine(name), Err(UnpackedPackageError::SharedLink { .. }));
+            assert!(["link", "files"].iter().all(is_refused), "{dir}");
+            set(0o755).unwrap();
         }
     }
 
