@@ -154,7 +154,7 @@ pub fn is_own_tree(dir: &Path) -> bool {
             is_own(&path, StickyBit::Ignored) && (!found.is_symlink() || leads_to_own(&path));
         if is_safe { Ok(()) } else { Err(io::ErrorKind::Other.into()) }
     };
-    leads_to_own(dir) && visit(dir, &mut refuse).is_ok()
+    is_own(dir, StickyBit::Ignored) && leads_to_own(dir) && visit(dir, &mut refuse).is_ok()
 }
 
 /// Dates all files below `dir` back by a few seconds and returns their stamps. Any later write then

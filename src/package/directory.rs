@@ -150,7 +150,7 @@ mod tests {
     #[cfg(unix)]
     #[test]
     fn links_are_followed_only_if_others_cannot_have_made_them() {
-        use std::os::unix::fs::{PermissionsExt as _, symlink};
+        use std::os::unix::fs::{PermissionsExt as _, lchown, symlink};
 
         let temp = tempfile::tempdir().unwrap();
         let root = temp.path().canonicalize().unwrap();
@@ -173,6 +173,9 @@ mod tests {
             assert!(["link", "files"].iter().all(is_refused), "{dir}");
             set(0o755).unwrap();
         }
+        // Only the administrator can give files away.
+        let is_given = lchown(root.join("mirror/link"), Some(65534), None).is_ok();
+        assert_eq!(examine(&"link").is_err(), is_given);
     }
 
     #[test]
