@@ -124,7 +124,10 @@ impl Repository {
         before: Option<&CommitId>,
         after: &CommitId,
     ) -> Result<(), ModuleFetchError> {
-        self.check(true).await.map_err(|error| ExitCode::Verification.error(error.to_string()))?;
+        let hint =
+            "run `provender verify --mirror` on the disk, and bring a new one if it is damaged";
+        let damaged = |error: ModuleFetchError| ExitCode::Verification.error(error.to_string());
+        self.check(true).await.map_err(|error| damaged(error).hint(hint))?;
         let git = async |arguments: &[&str]| {
             let output = self.workspace.git(Reach::Local, arguments, Input::Text(String::new()));
             Ok::<_, ModuleFetchError>(String::from_utf8_lossy(&output.await?).trim().to_owned())
