@@ -135,7 +135,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --include-prereleases 'Let version constraints match prereleases'
             cand --require-signature 'Refuse packages that have only checksums and no signature'
             cand --accept-new-keys 'Accept packages signed by a key that has not signed the provider before'
-            cand --check 'Verify the contents of packages that are already in the mirror'
+            cand --check 'Verify the packages that are already in the mirror, and compare their keys with the registry'
             cand --no-dependencies 'Do not mirror the modules and providers that mirrored modules require'
             cand --providers-only 'Do not mirror the modules of root modules; their providers are found in the modules that are already installed'
             cand --dry-run 'Print the plan, with sizes where servers announce them, without changing anything'

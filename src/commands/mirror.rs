@@ -141,7 +141,7 @@ pub struct MirrorArgs {
     #[command(flatten)]
     pub variables: VariableArgs,
 
-    /// Verify the contents of packages that are already in the mirror
+    /// Verify the packages that are already in the mirror, and compare their keys with the registry
     #[arg(long)]
     pub check: bool,
 
