@@ -134,7 +134,7 @@ pub fn refuse_foreign_below(dir: &Path) -> Result<(), DiskError> {
 }
 
 /// Whether a directory and all that is in it belong to this user or the administrator, and others cannot
-/// write to any of it. The same holds for the ways of its links.
+/// write to any of it. The same holds for all that its links lead through.
 pub fn is_own_tree(dir: &Path) -> bool {
     let is_own = |path: &Path, sticky| {
         let is_closed =
