@@ -48,7 +48,7 @@ pub struct RootModule {
     /// Values of variables from `TF_VAR_*`.
     given: BTreeMap<String, String>,
     /// Values from the arguments that the environment adds to the tools' commands.
-    given_by_arguments: Vec<GivenVariable>,
+    given_by_arguments: Result<Vec<GivenVariable>, &'static str>,
     /// Values from command-line options.
     given_by_options: Vec<GivenVariable>,
 }
@@ -180,7 +180,10 @@ impl RootModule {
             inputs.variables.insert(name.clone(), given);
         }
         add_values_of_files(&self.dir, &self.repository, &mut inputs);
-        for given in &self.given_by_arguments {
+        if let Err(variable) = self.given_by_arguments {
+            inputs.forget(Withheld::Arguments { variable });
+        }
+        for given in self.given_by_arguments.iter().flatten() {
             self.add_given(given, self.given_use(), &mut inputs);
         }
         for given in &self.given_by_options {

@@ -76,6 +76,8 @@ pub enum Withheld {
     },
     /// The value may come from a variables file that is not read.
     File { file: PathBuf, reason: String },
+    /// The value may come from an environment variable with arguments, which cannot be split into words.
+    Arguments { variable: &'static str },
     /// The file that selects the workspace is not read.
     Workspace { file: PathBuf },
 }
@@ -92,6 +94,9 @@ impl fmt::Display for Withheld {
             }
             Self::File { file, reason } => {
                 write!(f, "values in `{}`, which is ignored: {reason}", file.display())
+            }
+            Self::Arguments { variable } => {
+                write!(f, "values in `{variable}`, which has an open quote or a shell operator")
             }
             Self::Workspace { file } => {
                 write!(
@@ -179,6 +184,9 @@ impl ValueProblem {
             }
             Self::Withheld(Withheld::File { .. }) => {
                 "correct the file; it must be in the repository unless you pass it with `--var-file`".to_owned()
+            }
+            Self::Withheld(Withheld::Arguments { .. }) => {
+                "put arguments with characters such as `;` and `(` in single quotes".to_owned()
             }
             Self::Withheld(Withheld::Workspace { .. }) => {
                 "delete that file, or select the workspace with `TF_WORKSPACE`".to_owned()
