@@ -16,8 +16,8 @@
 //!   `terraform` and `tofu`, only the executable bit of files is taken from the archive.
 //! - *A device, pipe or sparse file*: refused.
 //! - *Names with control characters, or longer than any path*: refused.
-//! - *Headers that two readers interpret differently* (a size in an extension that differs from the
-//!   header's): refused.
+//! - *Headers that two readers interpret differently*, to hide a file from a check (two names or sizes for
+//!   one entry, a directory or link with contents, a file that looks like a directory): refused.
 //!
 //! Everything is written to a new directory, so nothing else is touched before the whole archive is
 //! known to be sound.

@@ -29,8 +29,10 @@ pub enum ModuleArchiveError {
     },
     #[error("entry `{entry}` is not a file, directory or link")]
     Special { entry: String },
-    #[error("the archive has an extended header that is too large or contradicts the plain one")]
+    #[error("the archive has an extended header that is too large or not supported")]
     Extension,
+    #[error("the archive has a header that programs read in different ways")]
+    Ambiguous,
     #[error("the package has more than {limit} bytes")]
     TooLarge { limit: u64 },
     #[error("the archives of this run take too long to unpack")]
@@ -57,6 +59,7 @@ impl Failure for ModuleArchiveError {
             | Self::Name { .. }
             | Self::Special { .. }
             | Self::Extension
+            | Self::Ambiguous
             | Self::TooLarge { .. }
             | Self::TooManyEntries { .. } => ExitCode::Verification.into(),
         }

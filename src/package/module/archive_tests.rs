@@ -199,7 +199,7 @@ fn refuses_a_name_that_is_a_file_and_a_directory() {
 
 #[test]
 fn refuses_names_of_control_characters_and_no_names() {
-    for name in ["a\nb", "a\u{1b}[2J", "./", "/"] {
+    for name in ["a\nb", "a\u{1b}[2J", ".", "/."] {
         let entry = (name, tar::EntryType::Continuous, 0o644, &b"x"[..]);
         assert!(matches!(tar_gz(&[entry]), Err(ModuleArchiveError::Name { .. })), "{name:?}");
     }
@@ -239,13 +239,55 @@ fn refuses_bombs_of_bytes_entries_and_headers() {
 }
 
 #[test]
-fn refuses_extended_headers_that_contradict_the_plain_ones() {
+fn refuses_extended_headers_that_are_not_supported() {
     let pax = tar::EntryType::XHeader;
     let dir = tar_gz(&[("p", pax, 0o644, b"15 path=a/b.tf\n"), ("x", FILE, 0o644, b"x")]).unwrap();
     assert!(dir.path().join("out/a/b.tf").is_file());
-    for record in [&b"9 size=2\n"[..], b"22 GNU.sparse.major=1\n", b"nonsense"] {
+    for record in [&b"22 GNU.sparse.major=1\n"[..], b"nonsense"] {
         let error = tar_gz(&[("p", pax, 0o644, record), ("x", FILE, 0o644, b"x")]).unwrap_err();
         assert!(matches!(error, ModuleArchiveError::Extension), "{error}");
+    }
+}
+
+#[test]
+fn refuses_headers_that_programs_read_in_different_ways() {
+    use tar::EntryType::{Directory, GNULongName, Link, Symlink, XGlobalHeader, XHeader};
+
+    let extra = |kind, content: &'static [u8]| ("e", kind, 0o644, content);
+    let (path, file) = (extra(XHeader, b"9 path=a\n"), ("x", FILE, 0o644, &b"x"[..]));
+    for entries in [
+        &[extra(Directory, b"x")][..],
+        &[extra(Symlink, b"x")],
+        &[extra(Link, b"x")],
+        &[("x/", FILE, 0o644, b"")],
+        &[("x", FILE, 0o40644, b"")],
+        &[extra(XHeader, b"9 size=2\n")],
+        &[extra(XHeader, b"8 path=\n")],
+        &[extra(GNULongName, b"a\0b")],
+        &[extra(GNULongName, b"b"), path],
+        &[path, extra(XGlobalHeader, b"")],
+        &[path, extra(XHeader, b"")],
+    ] {
+        let result = tar_gz(&[entries, &[file]].concat());
+        assert!(matches!(result, Err(ModuleArchiveError::Ambiguous)), "{entries:?}");
+    }
+    for (magic, prefix, is_clear) in [
+        (b"ustar\x0000", "dir", true),
+        (b"ustar  \0", "14000000000", true),
+        (b"ustar  \0", "dir", false),
+        (b"ustar\x0001", "dir", false),
+    ] {
+        let mut bytes = tar_of(&[file]);
+        bytes[257..265].copy_from_slice(magic);
+        bytes[345..][..prefix.len()].copy_from_slice(prefix.as_bytes());
+        let mut header = tar::Header::from_byte_slice(&bytes[..512]).clone();
+        header.set_cksum();
+        bytes[..512].copy_from_slice(header.as_bytes());
+        assert_eq!(
+            unpacked(&gz(&bytes), ModuleFormat::TarGz).is_ok(),
+            is_clear,
+            "{magic:?} {prefix}"
+        );
     }
 }
 
