@@ -20,6 +20,9 @@ pub struct PackageDir(String);
 pub struct OutsidePackage(pub String);
 
 impl PackageDir {
+    /// The characters that have a meaning in a pattern.
+    pub const WILDCARDS: [char; 4] = ['*', '?', '[', '\\'];
+
     /// The package itself.
     pub fn whole() -> Self {
         Self(".".to_owned())
@@ -35,7 +38,7 @@ impl PackageDir {
     }
 
     pub fn is_pattern(&self) -> bool {
-        self.0.contains(['*', '?'])
+        self.0.contains(Self::WILDCARDS)
     }
 
     pub fn as_str(&self) -> &str {

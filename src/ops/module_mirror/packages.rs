@@ -445,7 +445,7 @@ async fn flat_part(
     inner: PackageDir,
 ) -> Result<(PathBuf, PackageDir), ModuleMirrorError> {
     on_blocking_pool(move || {
-        if inner.is_pattern() {
+        if inner.is_pattern() && !inner.under(&dir).is_dir() {
             return Ok((find_subdir(&dir, &inner)?.under(&dir), PackageDir::whole()));
         }
         let found = Subdir::Literal(inner).find(&dir)?;

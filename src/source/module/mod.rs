@@ -7,6 +7,7 @@ mod file;
 mod getter;
 mod http;
 mod meta;
+mod name_pattern;
 mod oci;
 mod subdir;
 

@@ -9,6 +9,7 @@ use std::path::Path;
 use crate::address::{OutsidePackage, PackageDir};
 use crate::disk::{self, Boundary};
 use crate::source::ModuleFetchError;
+use crate::source::module::name_pattern::NamePattern;
 
 /// The maximum number of directories that match a part of a pattern. Links can multiply them with
 /// each part.
@@ -52,9 +53,9 @@ pub fn find_subdir(root: &Path, pattern: &PackageDir) -> Result<PackageDir, Modu
     let several = |count| ModuleFetchError::SeveralSubdirs { subdir: pattern.to_string(), count };
     let (mut found, mut names) = (vec![String::new()], 0);
     for part in pattern.parts() {
-        let mut next = Vec::new();
+        let (pattern, mut next) = (NamePattern::parse(part), Vec::new());
         for dir in &found {
-            next.extend(matching(root, dir, part, &mut names));
+            next.extend(matching(root, dir, part, pattern.as_ref(), &mut names));
             if next.len() > MOST_MATCHES || names > MOST_NAMES {
                 return Err(several(next.len().max(found.len())));
             }
@@ -62,58 +63,34 @@ pub fn find_subdir(root: &Path, pattern: &PackageDir) -> Result<PackageDir, Modu
         found = next;
     }
     match &found[..] {
-        [one] => inside(root, one.parse()?),
-        [] => Err(ModuleFetchError::NoSubdir { subdir: pattern.to_string() }),
+        [one] if !root.join(one).is_file() => inside(root, one.parse()?),
+        [] | [_] => Err(ModuleFetchError::NoSubdir { subdir: pattern.to_string() }),
         many => Err(several(many.len())),
     }
 }
 
 /// The entries of `dir` that match a part of a pattern. Adds the number of all to `names`.
-fn matching(root: &Path, dir: &str, part: &str, names: &mut usize) -> Vec<String> {
+fn matching(
+    root: &Path,
+    dir: &str,
+    part: &str,
+    pattern: Option<&NamePattern>,
+    names: &mut usize,
+) -> Vec<String> {
     let joined = |name: &str| {
         if dir.is_empty() { name.to_owned() } else { format!("{dir}/{name}") }
     };
-    if !part.contains(['*', '?']) {
+    if !part.contains(PackageDir::WILDCARDS) {
         let path = joined(part);
         let is_there = disk::follow_links(|| root.join(&path).exists()).unwrap_or(false);
         return is_there.then_some(path).into_iter().collect();
     }
-    let Ok(entries) = fs::read_dir(root.join(dir)) else {
+    let (Some(pattern), Ok(entries)) = (pattern, fs::read_dir(root.join(dir))) else {
         return Vec::new();
     };
     let entries = entries.flatten().inspect(|_| *names += 1);
     let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
-    names.filter(|name| is_match(part, name)).map(|name| joined(&name)).collect()
-}
-
-/// Whether `name` matches the pattern, in which `*` stands for any text and `?` for any character.
-fn is_match(pattern: &str, name: &str) -> bool {
-    let (pattern, name): (Vec<char>, Vec<char>) =
-        (pattern.chars().collect(), name.chars().collect());
-    let (mut p, mut n) = (0, 0);
-    let mut star: Option<(usize, usize)> = None;
-    while n < name.len() {
-        match pattern.get(p) {
-            Some('*') => {
-                star = Some((p, n));
-                p += 1;
-            }
-            Some(c) if *c == '?' || *c == name[n] => {
-                p += 1;
-                n += 1;
-            }
-            // Let the last star match one more character.
-            _ => match star {
-                Some((at, taken)) => {
-                    star = Some((at, taken + 1));
-                    p = at + 1;
-                    n = taken + 1;
-                }
-                None => return false,
-            },
-        }
-    }
-    pattern[p..].iter().all(|c| *c == '*')
+    names.filter(|name| pattern.is_match(name)).map(|name| joined(&name)).collect()
 }
 
 /// Refuses a directory that is outside the package because of a link.
@@ -141,8 +118,12 @@ mod tests {
         assert_eq!(find("top-*").as_deref(), Some("top-1.0"));
         assert_eq!(find("*/sub").as_deref(), Some("top-1.0/sub"));
         assert_eq!(find("o?her").as_deref(), Some("other"));
+        fs::create_dir(dir.path().join("[o]ther")).unwrap();
+        assert_eq!(find("[o]ther").as_deref(), Some("other"));
         assert_eq!(find("*"), None);
         assert_eq!(find("nope"), None);
+        fs::write(dir.path().join("main.tf"), "").unwrap();
+        assert_eq!(find("m*"), None);
     }
 
     #[cfg(unix)]
