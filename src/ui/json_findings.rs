@@ -3,7 +3,6 @@
 use serde::Serialize;
 
 use crate::ops::{CacheFinding, Finding};
-use crate::secret::masked;
 
 /// The elements depend on the command.
 #[derive(Debug, Serialize)]
@@ -78,9 +77,9 @@ impl JsonFinding {
             platform: subject.platform.as_ref().map(ToString::to_string),
             key: subject.module.as_ref().map(|module| module.key.clone()),
             path: finding.path.as_ref().map(|path| path.display().to_string()),
-            got: finding.got.as_deref().map(masked),
-            expected: finding.expected.as_deref().map(masked),
-            explanation: finding.explanation.as_deref().map(masked),
+            got: finding.got.clone(),
+            expected: finding.expected.clone(),
+            explanation: finding.explanation.clone(),
             exit_code: finding.kind.exit_code().number(),
             fixed: finding.fixed,
             root: finding.lock.clone(),

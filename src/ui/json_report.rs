@@ -10,7 +10,6 @@ use crate::failure::{ExitCode, Failure};
 use crate::ops::{
     Action, ModuleOutcome, OpError, PackageOutcome, RootOutcome, Summary, TreeSummary, Verification,
 };
-use crate::secret::masked;
 use crate::ui::ExplanationReport;
 use crate::ui::credentials_text::CredentialsRow;
 use crate::ui::error_report::ErrorReport;
@@ -371,13 +370,12 @@ impl JsonSummary {
 impl JsonError {
     fn of(error: &dyn Failure) -> Self {
         let ErrorReport { message, causes, problems, hints, of_host: _ } = ErrorReport::of(error);
-        let all = |texts: Vec<String>| texts.iter().map(|text| masked(text)).collect();
         Self {
             kind: error.exit_code().kind().to_owned(),
             exit_code: error.exit_code().number(),
-            message: masked(&message),
-            causes: all([causes, problems].concat()),
-            hints: all(hints),
+            message,
+            causes: [causes, problems].concat(),
+            hints,
         }
     }
 }

@@ -105,8 +105,8 @@ fn escape_character(c: char) -> String {
     }
 }
 
-/// Escapes the strings of a JSON document, so that parsers read the same values but terminals and
-/// CI systems see no commands. Line breaks between values stay.
+/// Masks the secrets in the strings of a JSON document. Then escapes them, so that parsers read the same
+/// values but terminals and CI systems see no commands. Line breaks between values stay.
 pub(super) fn inert_json(document: &str) -> String {
     let escape = |c: char| {
         let mut units = [0; 2];
@@ -114,8 +114,20 @@ pub(super) fn inert_json(document: &str) -> String {
         let units: Vec<String> = units.map(|unit| format!("\\u{unit:04x}")).collect();
         units.concat()
     };
-    let lines = document.split('\n').map(|line| escaped(line, escape));
+    let lines = document.split('\n').map(|line| escaped(&masked_strings(line), escape));
     lines.collect::<Vec<String>>().join("\n")
+}
+
+fn masked_strings(mut json: &str) -> String {
+    let mut shown = String::with_capacity(json.len());
+    while let Some(start) = json.find('"') {
+        let mut strings = serde_json::Deserializer::from_str(&json[start..]).into_iter::<String>();
+        let Some(Ok(string)) = strings.next() else { break };
+        shown.push_str(&json[..start]);
+        shown.push_str(&serde_json::Value::from(masked(&string)).to_string());
+        json = &json[start + strings.byte_offset()..];
+    }
+    shown + json
 }
 
 fn escaped(text: &str, escape: impl Fn(char) -> String) -> String {
@@ -155,6 +167,14 @@ fn is_deceptive(c: char) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn every_string_of_a_json_document_is_masked() {
+        let document = |url: &str| serde_json::json!({"a": ["x\"y\n", 1], "b": {"any": url}});
+        let text = serde_json::to_string_pretty(&document("https://u:pw@a.test/?sig=x")).unwrap();
+        let shown: serde_json::Value = serde_json::from_str(&inert_json(&text)).unwrap();
+        assert_eq!(shown, document("https://***@a.test/?sig=***"));
+    }
 
     #[test]
     fn foreign_text_ends_no_line_and_controls_no_terminal() {
