@@ -338,7 +338,7 @@ fn linked(
     search: &RootModuleSearch,
 ) -> Result<Option<Place>, DiskError> {
     let link = dir.join(relative.file_name().unwrap_or_default());
-    let Way { target: real, turns } = Way::of(&link).map_err(DiskError::on("read", &link))?;
+    let Way { target: real, turns, .. } = Way::of(&link).map_err(DiskError::on("read", &link))?;
     let data_dir = Path::new(search.data_dir.file_name().unwrap_or_default());
     let mut replaced = vec![data_dir.join("modules"), data_dir.join("providers")];
     replaced.extend(search.caches.iter().flat_map(|dir| Way::of(dir)).map(|way| way.target));

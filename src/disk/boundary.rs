@@ -137,7 +137,7 @@ impl Boundary {
     /// Follows all links in `path`. Fails if the target is outside, or if a link leads to a state, or to
     /// or through a directory with internal data.
     pub fn resolve(&self, path: &Path) -> Result<PathBuf, BoundaryError> {
-        let Way { target, turns } = Way::of(path)?;
+        let Way { target, turns, .. } = Way::of(path)?;
         for turn in &turns {
             follow_links(|| self.admit(path, turn))??;
         }

@@ -6,7 +6,8 @@ use std::path::Path;
 
 use sha2::{Digest, Sha256};
 
-use super::{DiskError, ReadBuffer, open_file, system};
+use super::read::look;
+use super::{DiskError, ReadBuffer, resolve_source, system};
 use crate::hash::Sha256Digest;
 
 /// The maximum size of a package. A sparse file takes no disk space, but reading it could take
@@ -19,12 +20,10 @@ const LARGE: u64 = 1 << 30;
 
 /// Opens a package for reading, if it is not too large.
 pub(super) fn open_package(path: &Path) -> io::Result<io::Take<File>> {
-    // It could lead to a private file, of which that user could then read the copy.
-    if path.symlink_metadata().is_ok_and(|it| it.is_symlink() && system::is_anothers(&it)) {
-        return Err(io::Error::other("it is a link of another user"));
-    }
-    let file = open_file(path)?;
-    let found = file.get_ref().metadata()?;
+    let real = resolve_source(path)?;
+    look(&real)?;
+    let file = system::open_without_links(&real)?;
+    let found = file.metadata()?;
     if found.len() > LARGEST {
         let text = format!("it is larger than {} GiB", LARGEST >> 30);
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, text));
@@ -35,7 +34,7 @@ pub(super) fn open_package(path: &Path) -> io::Result<io::Take<File>> {
             "it is an almost empty sparse file",
         ));
     }
-    Ok(file)
+    Ok(file.take(found.len()))
 }
 
 /// The SHA-256 of the package at `path`, which is read in chunks.
@@ -65,14 +64,18 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn link_of_another_user_is_not_followed() {
+    fn link_of_another_user_is_not_followed_to_a_private_file() {
         let dir = tempfile::tempdir().unwrap();
         let link = dir.path().join("link");
-        std::fs::write(dir.path().join("private"), "").unwrap();
+        crate::disk::write_atomically_private(
+            &crate::disk::RootedPath::new(dir.path()).join("private"),
+            b"",
+        )
+        .unwrap();
         std::os::unix::fs::symlink("private", &link).unwrap();
         sha256(&link).unwrap();
         // Only the administrator can give files away.
-        let is_given = std::os::unix::fs::lchown(&link, Some(65534), None).is_ok();
+        let is_given = std::os::unix::fs::lchown(&link, Some(65534), Some(65534)).is_ok();
         assert_eq!(sha256(&link).is_err(), is_given);
     }
 

@@ -16,6 +16,7 @@
 //! | a symbolic link in place of a directory to delete | [`remove_dir_all`] removes the link, never its target |
 //! | endlessly nested directories exhaust the stack | [`remove_dir_all`] and [`stamps_below`] do not recurse into each of them |
 //! | a link in a downloaded tree points outside | [`detach`] refuses it, and [`Boundary`] does not read it |
+//! | a link that takes the place of a directory while it is copied | [`copy_tree`] opens each file without following links |
 //! | a file too large for memory | [`read_capped`] stops at its cap |
 //! | a symbolic link with the name of a partial download | [`TempFile::continue_beside`] compares file and name after opening, and writes to its own file instead |
 //! | a pipe with the name of a temporary file blocks the clean-up | [`remove_stale_temps`] opens only regular files and directories |
@@ -34,6 +35,7 @@ mod file_tree;
 mod fill;
 #[cfg(unix)]
 mod flatten;
+mod foreign;
 mod link;
 mod list;
 mod lock;
@@ -69,6 +71,7 @@ pub use error::{DiskError, RemoteFault, hint};
 pub use executable::{create_new_file, is_executable, make_executable};
 pub use file_tree::{Clients, Entry, EntryKind, FileTree, LocalCopy, Target, TreeFile, place_in};
 pub use fill::{fill_dir, is_free_for_dir, staging_for_dir};
+pub use foreign::{InnerLinks, refuse_foreign_below, refuse_foreign_way, resolve_source};
 pub use link::link_dir;
 pub use list::{file_names, sorted_entries};
 pub use lock::{FileLock, stop_waiting};
@@ -78,15 +81,12 @@ pub use private_dir::{StickyBit, close_dir, create_private_dir_all, is_written_b
 pub use read::{open_file, read_capped, read_own};
 pub use read_buffer::{AlignedReader, ReadBuffer};
 pub use record_lock::RecordLock;
-pub use resolve::resolve_links;
+pub use resolve::{resolve_links, with_slashes};
 pub use rooted_path::RootedPath;
 pub use safe_path::{SafePath, SafePathError};
 pub use space::require_space;
 pub use stale::{has_temps_in_use, remove_stale_temps, remove_stale_temps_below};
-pub use stamp::{
-    FileStamp, dirs_below, is_own_tree, refuse_foreign_below, seal_below, stamps_below, touch,
-    wait_for_clock,
-};
+pub use stamp::{FileStamp, dirs_below, seal_below, stamps_below, touch, wait_for_clock};
 pub use system::{have_same_owner, link_to_dir};
 pub use temp::{TempFile, is_temp_file};
 pub use time_budget::{InTime, TimeBudget, TimedStep, follow_links};

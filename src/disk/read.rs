@@ -32,7 +32,7 @@ pub fn read_own(path: &RootedPath, cap: u64) -> Result<Vec<u8>, DiskError> {
 
 /// Checks a file before reading. Reading a pipe or device that was put in place of a file might
 /// never end.
-fn look(path: &Path) -> io::Result<Metadata> {
+pub(super) fn look(path: &Path) -> io::Result<Metadata> {
     let found = path.metadata()?;
     if found.is_file() || found.is_dir() || is_of_the_system(path) {
         return Ok(found);
@@ -89,7 +89,7 @@ mod tests {
 
         let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         let link = from.path().join("link");
-        std::os::unix::fs::symlink("/proc/self/status", &link).unwrap();
+        std::os::unix::fs::symlink("/proc/version", &link).unwrap();
         let copy = TempFile::create_beside(&RootedPath::new(to.path()).join("a")).unwrap();
         assert_eq!(copy_hashed(&link, copy.file()).unwrap(), (sha256(&link).unwrap(), 0));
         assert_eq!(read_capped(&link, 1).unwrap(), b"");

@@ -14,7 +14,19 @@ const MOST_LINKS: usize = 255;
 /// Resolves the links in `path`, which uses `/` and is absolute or relative to `base`. The result
 /// is relative unless `path` or a link on the way is absolute. `base` itself is `.`.
 pub fn resolve_links(base: &Path, path: &str) -> io::Result<String> {
-    follow_links(|| resolve(base, path))?
+    follow_links(|| {
+        let resolved = resolve(base, path)?;
+        // Text cannot hold every name, and may then be the name of another file.
+        if base.join(&resolved).canonicalize()? != base.join(path).canonicalize()? {
+            return Err(io::ErrorKind::InvalidFilename.into());
+        }
+        Ok(resolved)
+    })?
+}
+
+/// The text of a path, with `/` between its parts. Except on Windows, `\` can be part of a name.
+pub fn with_slashes(path: &Path) -> String {
+    path.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/")
 }
 
 fn resolve(base: &Path, path: &str) -> io::Result<String> {
@@ -35,7 +47,7 @@ fn resolve(base: &Path, path: &str) -> io::Result<String> {
         if links > MOST_LINKS {
             return Err(io::Error::other("the links form a loop"));
         }
-        let target = std::fs::read_link(&on_disk)?.to_string_lossy().replace('\\', "/");
+        let target = with_slashes(&std::fs::read_link(&on_disk)?);
         resolved.parts.pop();
         if target.starts_with('/') {
             resolved = Resolved::new(&target);
@@ -84,6 +96,24 @@ impl Resolved {
 mod tests {
     use super::*;
     use std::os::unix::fs::symlink;
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn link_never_leads_to_a_directory_with_a_similar_name() {
+        use std::os::unix::ffi::OsStrExt as _;
+
+        let dir = tempfile::tempdir().unwrap();
+        for (name, twin, expected) in
+            [(&b"a\\b"[..], "a/b", Some("a\\b")), (b"c\xff", "c\u{fffd}", None)]
+        {
+            let (name, link) = (std::ffi::OsStr::from_bytes(name), dir.path().join("link"));
+            std::fs::create_dir(dir.path().join(name)).unwrap();
+            std::fs::create_dir_all(dir.path().join(twin)).unwrap();
+            symlink(name, &link).unwrap();
+            assert_eq!(resolve_links(dir.path(), "link").ok().as_deref(), expected);
+            std::fs::remove_file(link).unwrap();
+        }
+    }
 
     #[test]
     fn links_are_followed_and_relative_paths_stay_relative() {

@@ -11,7 +11,7 @@ use std::io;
 use std::ops::Deref;
 use std::path::{Component, Path, PathBuf};
 
-use crate::disk::{DiskError, StickyBit, Way, system};
+use crate::disk::DiskError;
 
 /// A symbolic link on the way to a file.
 #[derive(Debug, thiserror::Error)]
@@ -109,8 +109,7 @@ impl RootedPath {
     /// Creates the missing directories on the way to the path, but not the path itself.
     pub(super) fn make_parents(&self) -> Result<(), DiskError> {
         if self.path != self.root {
-            let root = &self.root;
-            fs::create_dir_all(root).map_err(DiskError::on("create the directory", root))?;
+            self.make_root()?;
         }
         self.ways()?.iter().try_for_each(|dir| make_dir(dir))
     }
@@ -118,36 +117,22 @@ impl RootedPath {
     /// Creates the directory and its missing parents.
     pub(super) fn make_all(&self) -> Result<(), DiskError> {
         if self.path == self.root {
-            let root = &self.root;
-            return fs::create_dir_all(root).map_err(DiskError::on("create the directory", root));
+            return self.make_root();
         }
         self.make_parents()?;
         make_dir(&self.path)
     }
 
-    /// Fails if a directory on the way to the path is open to other users, who could exchange what is in
-    /// it.
-    pub fn refuse_foreign_ways(&self) -> Result<(), DiskError> {
-        let way = Way::of(&self.root).map_err(DiskError::on("access", &self.root))?;
-        let is_open = |dir: &Path| {
-            dir.metadata()
-                .map_or(true, |it| system::is_open_to_others(dir, &it, StickyBit::Suffices))
-        };
-        let is_foreign_link = |path: &Path| {
-            path.symlink_metadata().is_ok_and(|it| it.is_symlink() && system::is_anothers(&it))
-        };
-        let mut above =
-            [&self.root, &way.target].into_iter().chain(&way.turns).flat_map(|it| it.ancestors());
-        if let Some(open) = above.find(|dir| is_open(dir) || is_foreign_link(dir)) {
-            return Err(DiskError::on("trust", open)(exchangeable()));
-        }
-        for dir in [way.target.clone()].into_iter().chain(self.ways()?) {
-            let metadata = fs::symlink_metadata(&dir).map_err(DiskError::on("access", &dir))?;
-            if system::is_anothers(&metadata) || is_open(&dir) {
-                return Err(DiskError::on("trust", &dir)(exchangeable()));
-            }
-        }
-        Ok(())
+    fn make_root(&self) -> Result<(), DiskError> {
+        // The standard library cannot create `new/.`.
+        let root = self.root.components().as_path();
+        fs::create_dir_all(root).map_err(DiskError::on("create the directory", root))
+    }
+
+    /// The same path, with the links on the way to its root resolved.
+    pub(super) fn with_real_root(&self) -> Result<PathBuf, DiskError> {
+        let root = fs::canonicalize(&self.root).map_err(DiskError::on("access", &self.root))?;
+        Ok(root.join(self.path.strip_prefix(&self.root).unwrap_or(&self.path)))
     }
 
     /// The directories between the root and the path, from the top.
@@ -164,10 +149,6 @@ impl RootedPath {
         ways.reverse();
         Ok(ways)
     }
-}
-
-fn exchangeable() -> io::Error {
-    io::Error::other("others could exchange what is in it")
 }
 
 /// Creates a directory unless it exists. Another task may have just created it.
@@ -228,7 +209,7 @@ mod tests {
     #[test]
     fn directories_are_made_on_the_way_but_not_the_file() {
         let dir = tempfile::tempdir().unwrap();
-        let root = RootedPath::new(dir.path().join("root"));
+        let root = RootedPath::new(dir.path().join("root/."));
         let file = root.join("a/b/file");
         file.refuse_links().unwrap();
         file.make_parents().unwrap();

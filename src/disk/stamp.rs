@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime, SystemTimeError, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
 
-use crate::disk::{DiskError, RootedPath, StickyBit, Way, system};
+use crate::disk::{DiskError, RootedPath, system};
 
 /// How far files are dated back, so that later changes cannot fall into the same tick of a coarse
 /// clock.
@@ -115,48 +115,6 @@ pub fn wait_for_clock() {
     sleep(TICK);
 }
 
-/// Fails if a directory contains anything except directories and regular files, or anything that
-/// others could change: files with hard links elsewhere, and files or directories of another user.
-pub fn refuse_foreign_below(dir: &Path) -> Result<(), DiskError> {
-    let refuse = |path: &Path, metadata: &Metadata| {
-        if !metadata.is_dir() && !metadata.is_file() {
-            return Err(not_regular());
-        }
-        let is_open = system::is_open_to_others(path, metadata, StickyBit::Ignored);
-        if is_open || system::is_anothers(metadata) || system::has_other_names(metadata) {
-            return Err(io::Error::other("others could change it"));
-        }
-        Ok(())
-    };
-    let look = || refuse(dir, &fs::symlink_metadata(dir)?);
-    look().map_err(DiskError::on("access", dir))?;
-    visit(dir, &mut |name, metadata| refuse(&dir.join(name), metadata))
-}
-
-/// Whether a directory and all that is in it belong to this user or the administrator, and others cannot
-/// write to any of it. The same holds for all that its links lead through.
-pub fn is_own_tree(dir: &Path) -> bool {
-    let is_own = |path: &Path, sticky| {
-        let is_closed =
-            |it: &Metadata| it.is_symlink() || !system::is_open_to_others(path, it, sticky);
-        path.symlink_metadata().is_ok_and(|it| !system::is_anothers(&it) && is_closed(&it))
-    };
-    let leads_to_own = |path: &Path| {
-        Way::of(path).is_ok_and(|way| {
-            let mut above = way.turns.iter().chain([&way.target]).flat_map(|it| it.ancestors());
-            is_own(&way.target, StickyBit::Ignored)
-                && above.all(|it| is_own(it, StickyBit::Suffices))
-        })
-    };
-    let mut refuse = |name: &str, found: &Metadata| {
-        let path = dir.join(name);
-        let is_safe =
-            is_own(&path, StickyBit::Ignored) && (!found.is_symlink() || leads_to_own(&path));
-        if is_safe { Ok(()) } else { Err(io::ErrorKind::Other.into()) }
-    };
-    is_own(dir, StickyBit::Ignored) && leads_to_own(dir) && visit(dir, &mut refuse).is_ok()
-}
-
 /// Dates all files below `dir` back by a few seconds and returns their stamps. Any later write then
 /// changes a file's stamp.
 pub fn seal_below(dir: &Path) -> Result<BTreeMap<String, FileStamp>, DiskError> {
@@ -184,7 +142,7 @@ fn set_modified(path: &Path, time: SystemTime) -> Result<(), DiskError> {
 
 /// Calls `take` with the relative path of everything below `dir`. Keeps its own list instead of
 /// recursing, so deeply nested untrusted directories cannot exhaust the stack.
-fn visit(
+pub(super) fn visit(
     dir: &Path,
     take: &mut dyn FnMut(&str, &Metadata) -> io::Result<()>,
 ) -> Result<(), DiskError> {
@@ -208,33 +166,13 @@ fn visit(
     Ok(())
 }
 
-fn not_regular() -> io::Error {
+pub(super) fn not_regular() -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, "it is not a regular file")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[cfg(target_os = "linux")]
-    #[test]
-    fn file_that_an_access_list_opens_is_foreign() {
-        use rustix::fs::{XattrFlags, setxattr};
-
-        let root = tempfile::tempdir().unwrap();
-        system::close_dir(root.path()).unwrap();
-        let path = root.path().join("file");
-        fs::write(&path, "").unwrap();
-        refuse_foreign_below(root.path()).unwrap();
-        // The version, then the rights of the owner, user 2002, the group, the mask and others.
-        let mut list = 2_u32.to_le_bytes().to_vec();
-        for (kind, rights) in [(1, 6), (2, 6), (4, 4), (16, 6), (32, 4)] {
-            list.extend([kind, 0, rights, 0].into_iter().chain(2002_u32.to_le_bytes()));
-        }
-        // Not every file system has such lists.
-        let is_set = setxattr(&path, "system.posix_acl_access", &list, XattrFlags::empty()).is_ok();
-        assert_eq!(refuse_foreign_below(root.path()).is_err(), is_set);
-    }
 
     #[test]
     fn every_kind_of_change_shows() {

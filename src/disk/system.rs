@@ -252,6 +252,25 @@ pub fn have_same_owner(_one: &Path, _other: &Path) -> bool {
     true
 }
 
+/// Whether the owner of `other` can certainly read a file or enter a directory. Their other groups are not
+/// known, and a group or an access control list can have fewer rights than everyone else.
+#[cfg(unix)]
+pub(super) fn is_readable_by_owner_of(path: &Path, other: &std::fs::Metadata) -> bool {
+    use std::os::unix::fs::MetadataExt as _;
+
+    let Ok(found) = path.symlink_metadata() else { return false };
+    let right = if found.is_dir() { 0o1 } else { 0o4 };
+    let needed = if found.gid() == other.gid() { right << 3 } else { right << 3 | right };
+    (found.mode() & needed == needed && !has_access_list(path))
+        || (is_anothers(&found) && found.uid() == other.uid())
+}
+
+/// The standard library does not provide owners on this system.
+#[cfg(not(unix))]
+pub(super) fn is_readable_by_owner_of(_path: &Path, _other: &std::fs::Metadata) -> bool {
+    true
+}
+
 /// Whether a file has more than one name (hard links).
 #[cfg(unix)]
 pub(super) fn has_other_names(metadata: &std::fs::Metadata) -> bool {
@@ -314,7 +333,9 @@ pub(super) fn is_open_to_others(path: &Path, found: &std::fs::Metadata, sticky: 
 
     let others_write = if found.gid() == found.uid() { 0o002 } else { 0o022 };
     let is_guarded = sticky == StickyBit::Suffices && found.mode() & 0o1000 != 0;
-    (found.mode() & others_write != 0 && !is_guarded) || is_open_by_list(path, found)
+    // With a list, the group's bits are the most that it allows.
+    let is_open_by_list = found.mode() & 0o020 != 0 && has_access_list(path);
+    (found.mode() & others_write != 0 && !is_guarded) || is_open_by_list
 }
 
 /// Files in a user's profile inherit private access lists.
@@ -327,16 +348,14 @@ pub(super) fn is_open_to_others(
     false
 }
 
-/// Whether an access control list may let others write. A directory inherits one from its parent.
+/// Whether a file has an access control list. It may have inherited one from its directory.
 #[cfg(target_os = "linux")]
-fn is_open_by_list(path: &Path, found: &std::fs::Metadata) -> bool {
-    // With a list, the group's bits are the most that it allows.
-    identity(found).mode & 0o020 != 0
-        && rustix::fs::getxattr(path, "system.posix_acl_access", &mut [0_u8; 0]).is_ok()
+fn has_access_list(path: &Path) -> bool {
+    rustix::fs::getxattr(path, "system.posix_acl_access", &mut [0_u8; 0]).is_ok()
 }
 
 #[cfg(all(unix, not(target_os = "linux")))]
-fn is_open_by_list(_path: &Path, _found: &std::fs::Metadata) -> bool {
+fn has_access_list(_path: &Path) -> bool {
     false
 }
 
@@ -407,6 +426,37 @@ pub(super) fn follow_no_link(options: &mut std::fs::OpenOptions) {
 /// Creating links requires a privilege on this system.
 #[cfg(not(unix))]
 pub(super) fn follow_no_link(_options: &mut std::fs::OpenOptions) {}
+
+/// Opens the file or directory at an absolute path for reading. Fails if any part of the path is a link, and
+/// does not block if it is a pipe.
+#[cfg(unix)]
+pub(super) fn open_without_links(path: &Path) -> io::Result<std::fs::File> {
+    use rustix::fs::{Mode, OFlags, open, openat};
+
+    // Needs no permission to list the directory.
+    #[cfg(target_os = "linux")]
+    const PASS: OFlags = OFlags::DIRECTORY.union(OFlags::PATH);
+    #[cfg(not(target_os = "linux"))]
+    const PASS: OFlags = OFlags::DIRECTORY;
+    let usual = OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::NOCTTY | OFlags::CLOEXEC;
+    let mut parts = path.iter();
+    let name = parts.next_back().unwrap_or_default();
+    let mut dir = open("/", usual | PASS, Mode::empty())?;
+    for part in parts {
+        dir = openat(dir, part, usual | PASS, Mode::empty())?;
+    }
+    Ok(openat(dir, name, usual, Mode::empty())?.into())
+}
+
+/// Creating links requires a privilege on this system.
+#[cfg(windows)]
+pub(super) fn open_without_links(path: &Path) -> io::Result<std::fs::File> {
+    use std::os::windows::fs::OpenOptionsExt;
+
+    /// Lets a directory be opened.
+    const BACKUP_SEMANTICS: u32 = 0x0200_0000;
+    std::fs::OpenOptions::new().read(true).custom_flags(BACKUP_SEMANTICS).open(path)
+}
 
 /// Makes a new file executable by everyone whom the umask allows.
 #[cfg(unix)]

@@ -50,6 +50,10 @@ impl TimeBudget {
 }
 
 impl TimedStep<'_> {
+    pub fn elapsed(&self) -> Duration {
+        self.start.elapsed()
+    }
+
     /// Whether this step and the finished ones have used up the budget.
     pub fn is_too_late(&self) -> bool {
         let spent = Duration::from_micros(self.budget.spent.load(Ordering::Relaxed));

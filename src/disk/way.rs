@@ -21,13 +21,15 @@ pub struct Way {
     /// What links lead through before they reach the target: other links, and directories that `..`
     /// leaves again.
     pub turns: Vec<PathBuf>,
+    /// All links that are followed.
+    pub links: Vec<PathBuf>,
 }
 
 impl Way {
     pub fn of(path: &Path) -> io::Result<Self> {
         let path = std::path::absolute(path)?;
         follow_links(|| match resolved(&path) {
-            Ok(target) if target == path => Ok(Self { target, turns: Vec::new() }),
+            Ok(target) if target == path => Ok(Self { target, ..Self::default() }),
             Ok(_) | Err(_) => Self::step_by_step(&path),
         })?
     }
@@ -66,7 +68,10 @@ impl Way {
             Ok(_) if next.starts_with("/proc") => {
                 Err(io::Error::other("it leads through `/proc`, which differs for each process"))
             }
-            Ok(text) => Ok(text.components().rev().map(|part| part.as_os_str().into()).collect()),
+            Ok(text) => {
+                self.links.push(next);
+                Ok(text.components().rev().map(|part| part.as_os_str().into()).collect())
+            }
             // The system follows links that are too deep to be read by their full path.
             Err(error) if error.kind() == io::ErrorKind::InvalidFilename => Err(error),
             Err(_) => {

@@ -10,9 +10,9 @@
 //!   copied and not linked;
 //! - links of such a user, which would put this user's private files into the copy: refused.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use crate::disk::{self, DiskError, RootedPath};
+use crate::disk::{self, DiskError, InnerLinks, RootedPath};
 use crate::document::PackageId;
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::hash::{HashScheme, PackageHash};
@@ -26,7 +26,8 @@ use super::verified::LockMatch;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnpackedPackage {
     id: PackageId,
-    path: PathBuf,
+    /// If it is shared, no link on the way is trusted.
+    path: RootedPath,
     h1: PackageHash,
     is_shared: bool,
 }
@@ -63,10 +64,13 @@ impl UnpackedPackage {
     /// Accepts the directory `path` for package `id` if it contains the plugin. Blocks, and reads
     /// all files.
     pub fn examine(id: PackageId, path: PathBuf) -> Result<Self, UnpackedPackageError> {
-        let whole = RootedPath::new(path.ancestors().last().unwrap_or(&path)).at(&path);
-        let is_shared = whole.refuse_foreign_ways().is_err() || !disk::is_own_tree(&path);
+        let is_shared = disk::refuse_foreign_way(&path)
+            .and_then(|()| disk::refuse_foreign_below(&path, InnerLinks::Followed))
+            .is_err();
+        let root = path.ancestors().last().filter(|_| is_shared).unwrap_or(&path);
+        let dir = RootedPath::new(root).at(&path);
         if is_shared
-            && let Err(source) = whole.refuse_all_links().and_then(|()| disk::stamps_below(&path))
+            && let Err(source) = dir.refuse_all_links().and_then(|()| disk::stamps_below(&dir))
         {
             return Err(UnpackedPackageError::SharedLink { path, source });
         }
@@ -78,7 +82,7 @@ impl UnpackedPackage {
             return Err(UnpackedPackageError::NoExecutable { path, ty });
         }
         let h1 = h1_of_directory(&path)?;
-        Ok(Self { id, path, h1, is_shared })
+        Ok(Self { id, path: dir, h1, is_shared })
     }
 
     /// Whether other users can change or exchange its files.
@@ -90,7 +94,7 @@ impl UnpackedPackage {
         &self.id
     }
 
-    pub fn path(&self) -> &Path {
+    pub fn path(&self) -> &RootedPath {
         &self.path
     }
 

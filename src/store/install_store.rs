@@ -250,7 +250,7 @@ impl InstalledPackage {
 
 /// Copies the files of a package with this hash, from a directory that others may be changing.
 pub(super) fn copy_unchanged(
-    from: &Path,
+    from: &RootedPath,
     h1: &PackageHash,
     to: &TempDir,
 ) -> Result<(), StoreError> {

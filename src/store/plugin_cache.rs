@@ -21,7 +21,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::address::Tool;
-use crate::disk::{self, RecordLock, RootedPath};
+use crate::disk::{self, InnerLinks, RecordLock, RootedPath};
 use crate::document::PackageId;
 use crate::hash::PackageHash;
 use crate::package::is_plugin_name;
@@ -107,7 +107,7 @@ impl PluginCache {
         if !entry.is_there()? {
             return Ok(None);
         }
-        disk::refuse_foreign_below(&entry)?;
+        disk::refuse_foreign_below(&entry, InnerLinks::Refused)?;
         self.entries.hash(id, cache)
     }
 
@@ -131,7 +131,7 @@ impl PluginCache {
 
     /// Whether only this user and the administrator can rename the directories of an entry.
     pub fn is_named_by_user(&self, id: &PackageId) -> bool {
-        self.entries.dir(id).refuse_foreign_ways().is_ok()
+        disk::refuse_foreign_way(&self.entries.dir(id)).is_ok()
     }
 
     /// Locks the entry of package `id`, which need not exist, in the same way as the tool that owns
@@ -183,10 +183,13 @@ impl PluginCache {
         store: &InstallStore,
     ) -> Result<(), StoreError> {
         let (entry, place) = (self.entries.dir(id), store.dir(id));
-        // A link that reaches the entry indirectly could point elsewhere later.
-        let is_entry = !place.is_symlink() && is_same(&entry, &place);
-        let private = entry.refuse_foreign_ways().and_then(|()| disk::refuse_foreign_below(&entry));
-        if is_entry || (private.is_ok() && self.is_linked_from(id, store)) {
+        let private = disk::refuse_foreign_way(&entry)
+            .and_then(|()| disk::refuse_foreign_below(&entry, InnerLinks::Refused));
+        // Behind a link, others may exchange the entry, and the link itself may point elsewhere later.
+        let is_direct = !place.is_symlink() && (private.is_ok() || place.refuse_links().is_ok());
+        if (is_direct && is_same(&entry, &place))
+            || (private.is_ok() && self.is_linked_from(id, store))
+        {
             return Ok(());
         }
         if let Err(error) = private.and_then(|()| disk::link_dir(&entry, &place)) {

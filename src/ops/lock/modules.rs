@@ -15,6 +15,7 @@
 use std::path::PathBuf;
 
 use crate::config::{ModuleFailure, ModuleWalk, OpenCall};
+use crate::disk;
 use crate::document::{LockedModule, MODULE_LOCK_NAME, ModuleHash, ModuleLock};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::lock::module_changes::changes;
@@ -343,7 +344,7 @@ impl Site<'_, '_> {
         }
         let package = received.whole.clone();
         let directory = on_blocking_pool(move || subdir.find(&package)).await?;
-        let dir = directory.under(&received.whole).to_string_lossy().replace('\\', "/");
+        let dir = disk::with_slashes(&directory.under(&received.whole));
         let package = received.whole.clone();
         if let Some(locked) = locked {
             check_directory(&locked, &directory)?;

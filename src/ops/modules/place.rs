@@ -34,7 +34,7 @@ impl ModulesPlace {
         let dir = root.data_dir.join("modules");
         let name = dir.strip_prefix(&root.dir).unwrap_or(&dir);
         Self {
-            name: clean_path(&name.to_string_lossy().replace('\\', "/")),
+            name: clean_path(&disk::with_slashes(name)),
             root: root.dir.clone(),
             tool: root.tool,
             repository: root.repository.clone(),

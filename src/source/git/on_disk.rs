@@ -35,11 +35,14 @@ pub(super) fn make_view(source: &GitSource, view: &RootedPath) -> Result<bool, D
         disk::create_dir_all(view)?;
         return Ok(true);
     };
+    let repository =
+        disk::resolve_source(&repository).map_err(DiskError::on("read", &repository))?;
     disk::create_dir_all(&view.join("objects"))?;
     for name in disk::file_names(&repository.join("objects"))? {
         // `info` is skipped, since it can include the objects of other repositories.
         let below = Path::new("objects").join(&name);
         if (name == "pack" || name.len() == 2) && is_dir(&repository.join(&below)) {
+            refuse_links_to_private_files(&repository.join(&below))?;
             disk::link_dir(&repository.join(&below), &view.join(&below))?;
         }
     }
@@ -55,6 +58,13 @@ pub(super) fn make_view(source: &GitSource, view: &RootedPath) -> Result<bool, D
     let is_sha256 = own.contains("objectformat=sha256");
     disk::write_atomically(&view.join("config"), settings(is_sha256).as_bytes())?;
     Ok(true)
+}
+
+fn refuse_links_to_private_files(dir: &Path) -> Result<(), DiskError> {
+    for (_, path) in disk::sorted_entries(dir)?.iter().filter(|(_, path)| path.is_symlink()) {
+        disk::resolve_source(path).map_err(DiskError::on("read", path))?;
+    }
+    Ok(())
 }
 
 /// Copies branches and tags, each of which is a file with a commit. Links are not followed, since
@@ -75,6 +85,7 @@ fn copy_names(from: &Path, to: &RootedPath, depth: usize) -> Result<(), DiskErro
 /// The directory that contains `HEAD`.
 fn repository_of(source: &GitSource) -> Option<PathBuf> {
     let path = source.url.get("file://".len()..)?;
+    let path = path.strip_prefix("localhost").filter(|it| it.starts_with('/')).unwrap_or(path);
     let path = String::from_utf8(unescape(path)?).ok()?;
     let places = SUFFIXES.map(|suffix| PathBuf::from(format!("{path}{suffix}")));
     let is_repository = |dir: &PathBuf| {

@@ -5,7 +5,7 @@ use std::io::ErrorKind;
 use std::path::PathBuf;
 
 use crate::address::{ModuleSource, Tool, query_pairs};
-use crate::disk::{self, RootedPath};
+use crate::disk::{self, DiskError, RootedPath};
 use crate::failure::ExitCode;
 use crate::hash::Sha256Digest;
 use crate::package::{
@@ -71,6 +71,7 @@ fn archive(
     if !path.is_file() {
         return Err(ModuleFetchError::NoLocal { path });
     }
+    let path = disk::resolve_source(&path).map_err(DiskError::on("read", &path))?;
     Ok(LocalContent::Archive(CheckedArchive { path, format, checksum }))
 }
 
