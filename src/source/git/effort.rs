@@ -6,7 +6,9 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use crate::disk::{TimeBudget, TimedStep};
 
 /// Git gets one more second for this many bytes, in addition to the fixed time for every module.
 const BYTES_PER_SECOND: u64 = 32 << 10;
@@ -18,9 +20,9 @@ const MOST_FOR_SIZE: Duration = Duration::from_secs(45 * 60);
 const LONGEST: Duration = Duration::from_secs(3 * 60 * 60);
 
 /// What git has used for all modules together. Clones share the counters.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone)]
 pub struct TotalEffort {
-    time: Arc<Mutex<Duration>>,
+    time: Arc<TimeBudget>,
     /// The size of all repositories that are on the disk at the moment.
     bytes: Arc<AtomicU64>,
 }
@@ -46,14 +48,13 @@ struct Done {
 /// A run of git. Its time is added when it is dropped, whatever the outcome.
 pub(super) struct Run<'e> {
     effort: &'e Effort,
-    total: &'e TotalEffort,
-    started: Instant,
+    step: TimedStep<'e>,
 }
 
 impl Effort {
     /// Starts the clock for a run.
     pub(super) fn run<'e>(&'e self, total: &'e TotalEffort) -> Run<'e> {
-        Run { effort: self, total, started: Instant::now() }
+        Run { effort: self, step: total.time.begin() }
     }
 
     /// Adds the size of a finished repository.
@@ -67,11 +68,13 @@ impl Effort {
     }
 }
 
-impl TotalEffort {
-    fn time(&self) -> MutexGuard<'_, Duration> {
-        self.time.lock().unwrap_or_else(PoisonError::into_inner)
+impl Default for TotalEffort {
+    fn default() -> Self {
+        Self { time: Arc::new(TimeBudget::new(LONGEST, Duration::ZERO)), bytes: Arc::default() }
     }
+}
 
+impl TotalEffort {
     pub(super) fn footprint(&self) -> Footprint {
         Footprint { total: Arc::clone(&self.bytes), bytes: AtomicU64::new(0) }
     }
@@ -98,18 +101,14 @@ impl Run<'_> {
         let done = self.effort.done();
         let for_size = done.bytes.saturating_add(bytes) / BYTES_PER_SECOND;
         let limit = usual.saturating_add(Duration::from_secs(for_size).min(MOST_FOR_SIZE));
-        let elapsed = self.started.elapsed();
-        let is_over = done.time + elapsed >= limit;
-        let is_all_over = *self.total.time() + elapsed >= LONGEST;
-        is_over.then_some(limit).or(is_all_over.then_some(LONGEST))
+        let is_over = done.time + self.step.elapsed() >= limit;
+        is_over.then_some(limit).or(self.step.is_too_late().then_some(LONGEST))
     }
 }
 
 impl Drop for Run<'_> {
     fn drop(&mut self) {
-        let elapsed = self.started.elapsed();
-        self.effort.done().time += elapsed;
-        *self.total.time() += elapsed;
+        self.effort.done().time += self.step.elapsed();
     }
 }
 
@@ -119,8 +118,8 @@ mod tests {
 
     #[test]
     fn modules_share_a_limit() {
-        let total = TotalEffort::default();
-        *total.time() = LONGEST;
+        let time = Arc::new(TimeBudget::new(Duration::ZERO, Duration::ZERO));
+        let total = TotalEffort { time, ..TotalEffort::default() };
         let effort = Effort::default();
         let run = effort.run(&total);
         assert_eq!(run.exceeded(Duration::from_secs(60), 0), Some(LONGEST));
