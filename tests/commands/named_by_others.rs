@@ -338,9 +338,9 @@ fn git_logins_for_any_host_go_to_no_host_that_others_name() {
     }
 }
 
+/// A user with a header for any host, whose `git` is a script.
 #[cfg(unix)]
-#[test]
-fn text_before_the_settings_of_git_hides_none_of_them() {
+fn with_git_script(script: &str) -> Guarded {
     use std::os::unix::fs::PermissionsExt as _;
 
     let mut guarded = Guarded::new();
@@ -348,13 +348,30 @@ fn text_before_the_settings_of_git_hides_none_of_them() {
     guarded.git_settings("[http]\nextraHeader = Authorization: Basic Y2k6aHVudGVyMg==\n");
     let (bin, path) = (guarded.scene.cx.path("wrapper"), std::env::var("PATH").unwrap());
     fs::create_dir(&bin).unwrap();
-    let script = "case \"$*\" in *--list*) echo banner;; esac\nexec git \"$@\"";
-    fs::write(bin.join("git"), format!("#!/bin/sh\nPATH='{path}'\n{script}\n")).unwrap();
+    let script = format!("#!/bin/sh\nPATH='{path}'\n{script}\nexec git \"$@\"\n");
+    fs::write(bin.join("git"), script).unwrap();
     fs::set_permissions(bin.join("git"), fs::Permissions::from_mode(0o755)).unwrap();
     guarded.scene.cx.env("PATH", format!("{}:{path}", bin.display()));
     guarded.scene.cx.env("GIT_CONFIG_NOSYSTEM", "1");
+    guarded
+}
+
+#[cfg(unix)]
+#[test]
+fn text_before_the_settings_of_git_hides_none_of_them() {
+    let guarded = with_git_script("case \"$*\" in *--list*) echo banner;; esac");
     let repository = guarded.repository("private/net.git", HIDDEN, None);
     guarded.is_logged_in_for_the_user_alone(&repository);
+}
+
+#[cfg(unix)]
+#[test]
+fn git_does_not_run_with_settings_that_cannot_be_read() {
+    let script = "case \"$*\" in *--list*) git \"$@\" | tr -d '\\0'; exit;; esac";
+    let scene = with_git_script(script).scene;
+    scene.cx.write("main.tf", call("a", "git::https://git.example.test/a.git"));
+    let outcome = scene.cx.run(["install"]);
+    assert!(outcome.stderr.contains("cannot read the output of `git config"), "{outcome}");
 }
 
 #[cfg(unix)]

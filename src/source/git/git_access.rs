@@ -157,6 +157,9 @@ impl GitProgram {
         let settings = self.settings_for(&source).await?;
         let replacement = settings.replace(source.address())?;
         let (source, url, replacement) = match replacement {
+            Some(it) if it.opens_disk && source.by == SpecifiedBy::Others => {
+                return Err(ModuleFetchError::DiskOfOthers);
+            }
             Some(it) if !it.names_server && is_web(&it.address) => {
                 let url = Url::parse(&it.address).map_err(|_| ModuleFetchError::BadUrl)?;
                 let mut replaced = source.replaced_by(url.as_str())?;

@@ -5,6 +5,7 @@ use url::Url;
 use super::command::{GitProgram, Input, Reach, Workspace};
 use super::git_access::{ALIAS, is_web};
 use super::source::{GitSource, without_login};
+use crate::failure::ExitCode;
 use crate::http::place_of;
 use crate::source::ModuleFetchError;
 
@@ -17,6 +18,8 @@ pub(super) struct Replacement {
     /// Whether the setting names the server. One such as `url.https://.insteadOf` leaves it to the
     /// author of the address.
     pub(super) names_server: bool,
+    /// Whether it leaves the author of the address to name any directory, as `url.file://.insteadOf` does.
+    pub(super) opens_disk: bool,
 }
 
 impl GitProgram {
@@ -47,7 +50,15 @@ impl Workspace {
         let list =
             ["-c", &remotes[0], "-c", &remotes[1], "config", "--null", "--show-origin", "--list"];
         let listed = self.git(Reach::Local, &list, Input::Nothing);
-        Ok(UserSettings(String::from_utf8_lossy(&listed.await?).into_owned()))
+        let settings = UserSettings(String::from_utf8_lossy(&listed.await?).into_owned());
+        // Without the settings, nothing keeps logins for any host from the servers of others.
+        if !settings.entries().any(|entry| entry == ("remote.origin.url", ALIAS)) {
+            let error = ExitCode::Local.error("cannot read the output of `git config --list`");
+            return Err(error
+                .hint("if `git` is a script, make it pass on all output unchanged")
+                .into());
+        }
+        Ok(settings)
     }
 }
 
@@ -102,7 +113,9 @@ impl UserSettings {
             without_login(&address)?;
         }
         let server = |text: &str| place_of(&Url::parse(text).ok()?);
-        Ok(Some(Replacement { names_server: server(&base) == server(&address), address }))
+        let names_server = server(&base) == server(&address);
+        let opens_disk = base.trim_start_matches("file:").chars().all(|c| c == '/');
+        Ok(Some(Replacement { address, names_server, opens_disk }))
     }
 }
 
@@ -159,6 +172,24 @@ mod tests {
         ] {
             let replaced = settings.replace(address).unwrap().unwrap();
             assert_eq!((&*replaced.address, replaced.names_server), expected);
+        }
+    }
+
+    #[test]
+    fn replacement_without_a_directory_opens_the_disk() {
+        for (base, expected) in [
+            ("", true),
+            ("file://", true),
+            ("/", true),
+            ("file:///srv/", false),
+            ("https://", false),
+        ] {
+            let settings = UserSettings(format!("url.{base}.insteadof\ngit://\0"));
+            assert_eq!(
+                settings.replace("git:///a").unwrap().unwrap().opens_disk,
+                expected,
+                "{base}"
+            );
         }
     }
 
