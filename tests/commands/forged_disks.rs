@@ -344,6 +344,69 @@ fn default_branch_gets_new_attributes_but_no_encoding_from_a_disk() {
 }
 
 #[test]
+fn publishers_encoding_is_not_applied_to_other_files() {
+    const MACRO: &str = "[attr]wide working-tree-encoding=UTF-16LE\n";
+    let scene = mirror_modules::scene();
+    let files = [("main.tf", ""), (".gitattributes", MACRO)];
+    let source = mirror_modules::repository(&scene, "vpc", &files);
+    let dir = scene.cx.path("vpc");
+    scene.cx.write("root/main.tf", call("vpc", &source));
+    let fill = |to| scene.run(["mirror", "--no-cache", "--to", to, "--root", "root"]);
+    fill("far").expect_code(0);
+    fs::create_dir(dir.join("sub")).unwrap();
+    for (file, code) in [("sub/README", 0), ("sub/.gitattributes", 10)] {
+        fs::write(dir.join(file), "*.txt wide\n").unwrap();
+        commit(&dir);
+        fill("disk").expect_code(0);
+        bring(&scene, &[]).expect_code(code);
+    }
+}
+
+#[test]
+fn repository_needs_no_default_branch() {
+    for head in [&["symbolic-ref", "HEAD", "refs/heads/missing"][..], &["checkout", "--detach"]] {
+        let scene = mirror_modules::scene();
+        let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+        let dir = scene.cx.path("vpc");
+        git(&dir, head);
+        for version in ["v2", "v3"] {
+            fs::write(dir.join(version), "").unwrap();
+            commit(&dir);
+            git(&dir, &["tag", version]);
+            git(&dir, &["update-ref", "-d", "refs/heads/missing"]);
+            scene.cx.write("root/main.tf", call("vpc", &format!("{source}?ref={version}")));
+            scene.run(["mirror", "--no-cache", "--to", "disk", "--root", "root"]).expect_code(0);
+            bring(&scene, &[]).expect_code(0);
+            let names =
+                fs::read_to_string(only(&scene.cx.work().join("far"), "info/refs")).unwrap();
+            assert!(names.contains(version), "{head:?}: {names}");
+            scene.cx.run(["verify", "--mirror", "far"]).expect_code(0);
+        }
+    }
+}
+
+#[test]
+fn check_finds_a_planted_default_branch_if_the_origin_has_none() {
+    for head in ["ref: refs/heads/missing\n", "ref: refs/heads/planted\n"] {
+        let scene = mirror_modules::scene();
+        let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+        let dir = scene.cx.path("vpc");
+        scene.cx.write("root/main.tf", call("vpc", &format!("{source}?ref=v1")));
+        git(&dir, &["checkout", "-b", "planted"]);
+        fs::write(dir.join(".gitattributes"), "*.txt working-tree-encoding=UTF-16\n").unwrap();
+        commit(&dir);
+        git(&dir, &["symbolic-ref", "HEAD", "refs/heads/missing"]);
+        let check = || scene.run(["mirror", "--check", "--to", "far", "--root", "root"]);
+        check().expect_code(0);
+        check().expect_code(0);
+        git(&dir, &["branch", "-D", "planted"]);
+        fs::write(only(&scene.cx.work().join("far"), "/HEAD"), head).unwrap();
+        let outcome = check().expect_code(10);
+        assert!(outcome.stderr.contains("`working-tree-encoding`"), "{outcome}");
+    }
+}
+
+#[test]
 fn default_branch_gets_no_malformed_tree_from_a_disk() {
     let scene = mirror_modules::scene();
     let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);

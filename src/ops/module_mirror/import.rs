@@ -377,9 +377,10 @@ impl Import<'_> {
         let dir = self.packages.fresh_dir().await?;
         let copy = dir.join("repository");
         let (from, tree) = (ServedRepository::new(self.from.tree(), from), Arc::new(dir) as _);
-        git.copy_mirrored(&from, &ServedRepository::new(&tree, "repository")).await?;
+        let commit = git.copy_mirrored(&from, &ServedRepository::new(&tree, "repository")).await?;
         let url = Url::from_file_path(&copy).map_err(|()| ModuleFetchError::BadUrl)?;
-        let module = RemoteModule::parse_full(&format!("git::{url}"), self.packages.tool);
+        let query = commit.map(|commit| format!("?ref={commit}")).unwrap_or_default();
+        let module = RemoteModule::parse_full(&format!("git::{url}{query}"), self.packages.tool);
         let module = module.map_err(|_| ModuleFetchError::BadUrl)?;
         let part = CheckoutPart::of(GitSource::of(&NamedModule { module, by: SpecifiedBy::User })?);
         let bare = self.packages.repository_at(place);

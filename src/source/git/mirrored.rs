@@ -102,18 +102,19 @@ struct Present {
 
 impl GitProgram {
     /// Copies the packs, branches and tags of the mirrored repository `from` to the new one `to`. It may
-    /// come from an untrusted place, so git does not work in it, and links are refused.
+    /// come from an untrusted place, so git does not work in it, and links are refused. Returns one of its commits,
+    /// since it need not have a default branch.
     pub async fn copy_mirrored(
         &self,
         from: &ServedRepository,
         to: &ServedRepository,
-    ) -> Result<(), ModuleFetchError> {
+    ) -> Result<Option<CommitId>, ModuleFetchError> {
         let refs = from.refs().await?;
         let refs =
             refs.ok_or(ModuleFetchError::BadGitSource { what: "it has no list of names" })?;
         let repository = from.open(&self.going_on(&Effort::default()), &refs).await?;
         to.write(&repository, &refs, None, &BTreeSet::new()).await?;
-        Ok(())
+        Ok(refs.any_commit())
     }
 
     /// Finds the commit of `part` in the mirrored repository `served` or at its origin. `locked` is
@@ -319,6 +320,10 @@ impl Present {
                 return Err(ModuleFetchError::ConflictingName { name: name.clone() });
             }
             conflicting.append(&mut planted);
+            if origin.head.is_none() {
+                // Nothing confirms the branch that clients of the mirror check out first.
+                repository.check_default_branch(&self.refs, &origin).await?;
+            }
         }
         Ok((commit, moved_tags, conflicting))
     }
@@ -369,12 +374,7 @@ impl RepositoryUpdate {
             self.refs.head.clone_from(&known.head);
             refused.push("HEAD".to_owned());
         }
-        for (before, head) in self.refs.first_checkouts(&known) {
-            self.repository.refuse_files_named_like_ids(&head).await?;
-            if before.as_ref() != Some(&head) {
-                self.repository.check_default_branch(before.as_ref(), &head).await?;
-            }
-        }
+        self.repository.check_default_branch(&self.refs, &known).await?;
         if !refused.is_empty() {
             self.state = self.state.max(MirrorState::Behind);
         }

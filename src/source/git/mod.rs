@@ -7,6 +7,7 @@
 mod changes;
 mod checkout;
 mod command;
+mod default_branch;
 mod effort;
 mod examined;
 mod git_access;

@@ -6,8 +6,6 @@
 //! - *A new name or commit that git prefers to a known branch or tag*: the update is refused.
 //! - *A second commit with the same short id, and a branch or file with that name*: the branch is left out,
 //!   and the file is refused.
-//! - *A malformed tree on the default branch, or an encoding in its `.gitattributes`*: the tools check that branch
-//!   out first, and git then writes only what seems to differ in their `ref`. Both are refused.
 //! - *Such names and commits in the mirror itself*: `--check` reports those that the origin does not have.
 
 use std::collections::BTreeMap;
@@ -31,7 +29,7 @@ fn taken_in_place_of(name: &str) -> ModuleFetchError {
     refused(format!("git would take a new branch, tag, commit or file in place of `{name}`"))
 }
 
-fn refused(error: impl Into<String>) -> ModuleFetchError {
+pub(super) fn refused(error: impl Into<String>) -> ModuleFetchError {
     let hint = "to accept that, first delete the repository from the mirror";
     ExitCode::Verification.error(error).hint(hint).into()
 }
@@ -116,39 +114,6 @@ impl Repository {
         let found = String::from_utf8_lossy(&found);
         let ambiguous = found.lines().find_map(|line| line.strip_suffix(" ambiguous"));
         ambiguous.map_or(Ok(()), |id| Err(taken_in_place_of(id)))
-    }
-
-    /// Fails if the new commit `after` of the default branch can change what the tools get for other refs.
-    pub(super) async fn check_default_branch(
-        &self,
-        before: Option<&CommitId>,
-        after: &CommitId,
-    ) -> Result<(), ModuleFetchError> {
-        let hint =
-            "run `provender verify --mirror` on the disk, and bring a new one if it is damaged";
-        let damaged = |error: ModuleFetchError| ExitCode::Verification.error(error.to_string());
-        self.check(true).await.map_err(|error| damaged(error).hint(hint))?;
-        let git = async |arguments: &[&str]| {
-            let output = self.workspace.git(Reach::Local, arguments, Input::Text(String::new()));
-            Ok::<_, ModuleFetchError>(String::from_utf8_lossy(&output.await?).trim().to_owned())
-        };
-        let before = match before {
-            Some(commit) => commit.to_string(),
-            None => git(&["mktree"]).await?,
-        };
-        let (after, files) = (after.to_string(), ":(glob,icase)**/.gitattributes");
-        let changes = async |filter| {
-            git(&["diff-tree", "-r", "--text", filter, &before, &after, "--", files]).await
-        };
-        // Git also reads attributes from a file that is listed as a submodule.
-        if changes("-Gworking-tree-encoding").await?.is_empty()
-            && !changes("--raw").await?.contains(" 160000 ")
-        {
-            return Ok(());
-        }
-        Err(refused(
-            "the default branch may have a new `working-tree-encoding`, which can change the files of all versions",
-        ))
     }
 
     /// The commits that a short id can mean, also through tag objects.

@@ -133,6 +133,11 @@ impl Refs {
         branches.filter_map(commits).collect()
     }
 
+    /// The commit of a branch, or else of a tag.
+    pub(super) fn any_commit(&self) -> Option<CommitId> {
+        self.commits_by_name().next().map(|(_, commit)| commit.clone())
+    }
+
     fn head_commit(&self) -> Option<CommitId> {
         match self.head.as_ref()? {
             Head::Branch(name) => self.commit(BRANCHES, name),

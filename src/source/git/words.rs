@@ -53,6 +53,7 @@ fn is_progress(line: &str) -> bool {
         || line.ends_with(", done.")
         || line.starts_with("Cloning into ")
         || line.starts_with("Total ")
+        || line.starts_with("notice: HEAD points to an unborn branch")
 }
 
 #[cfg(test)]

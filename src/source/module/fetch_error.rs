@@ -125,6 +125,9 @@ impl Failure for ModuleFetchError {
             Self::Oci(source) => source.advice(),
             Self::Disk(source) | Self::Detach(DetachError::Disk(source)) => source.advice(),
             Self::Git { words, .. } => GitTrouble::of(words).advice(),
+            Self::NoSuchRef { reference } if reference.len() < 40 && reference.bytes().all(|it| it.is_ascii_hexdigit()) => {
+                ExitCode::NotFound.hint("a short commit id can be ambiguous; use the full one")
+            }
             Self::NoSuchRef { .. } => GitTrouble::NoRef.advice(),
             Self::Status { status: 401 | 403, .. } => ExitCode::Authentication.into(),
             Self::Status { status: 404 | 410, .. } => ExitCode::NotFound.hint(
@@ -150,8 +153,10 @@ impl Failure for ModuleFetchError {
             | Self::RefusedRedirection { .. } => ExitCode::Verification.into(),
             Self::GitTime { .. } => ExitCode::Remote.hint(STALL_HINT),
             Self::Status { .. } | Self::TooManyHops { .. } => ExitCode::Remote.into(),
-            Self::NoGit { .. } => ExitCode::Local
-                .hint("install `git`, which is needed for modules from repositories"),
+            Self::NoGit { source } => ExitCode::Local.hints(
+                (source.kind() == io::ErrorKind::NotFound)
+                    .then_some("install `git`, which is needed for modules from repositories"),
+            ),
             Self::BadUrl
             | Self::SingleFile
             | Self::ChecksumOfDirectory
