@@ -53,7 +53,11 @@ fn exit_status() -> Section {
 }
 
 fn environment() -> Section {
-    section("ENVIRONMENT", "Command-line options take precedence over variables.", ENVIRONMENT)
+    section(
+        "ENVIRONMENT",
+        "Command-line options take precedence over variables. Values must be valid UTF-8.",
+        ENVIRONMENT,
+    )
 }
 
 fn files(command: Option<&str>) -> Section {
