@@ -11,7 +11,7 @@
 //!   `terraform` and `tofu`, a link in a tar archive becomes an empty file, and a link in a zip
 //!   archive becomes a file that contains its target.
 //! - *A `.git` whose settings run commands as soon as the user runs git there*: left out, unlike in
-//!   `terraform` and `tofu`, in every spelling that file systems accept.
+//!   `terraform` and `tofu`. Other spellings that file systems accept are refused, since the tools may read such files.
 //! - *World-writable modes, modes that lock the owner out, and set-user-id bits*: unlike in
 //!   `terraform` and `tofu`, only the executable bit of files is taken from the archive.
 //! - *A device, pipe or sparse file*: refused.

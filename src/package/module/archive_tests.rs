@@ -115,20 +115,26 @@ fn time_ends_a_zip_archive_within_an_entry() {
 }
 
 #[test]
-fn what_belongs_to_git_is_left_out_however_it_is_spelt() {
-    let names = [
-        ".git/config",
+fn other_names_for_the_directory_of_git_are_refused() {
+    for name in [
         "a/b/.GIT/hooks/x",
         "git~1/config",
         "a/Git~1",
+        "git~1:main.tf",
         ".g\u{200c}it/config",
         ".git./config",
         ".git /config",
         ".git::$INDEX_ALLOCATION/config",
-        "a\\.git\\config",
-        "a/.git",
-        "./.git",
-    ];
+        "a\\.git\\main.tf",
+    ] {
+        let result = tar_gz(&[(name, FILE, 0o644, b"x")]);
+        assert!(matches!(result, Err(ModuleArchiveError::Name { .. })), "{name}");
+    }
+}
+
+#[test]
+fn what_belongs_to_git_is_left_out() {
+    let names = [".git/config", "a/.git", "./.git"];
     let mut entries: Vec<_> = names.iter().map(|&name| (name, FILE, 0o644, &b"x"[..])).collect();
     entries.push((".git/", tar::EntryType::Directory, 0o755, b""));
     assert!(matches!(tar_gz(&entries), Err(ModuleArchiveError::Empty)));

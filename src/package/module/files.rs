@@ -18,7 +18,7 @@ use super::archive::ModuleLimits;
 use crate::failure::{Advice, ExitCode, Failure};
 
 /// Git's own files. They are not part of the module, and differ between equal clones.
-const OF_GIT: &str = ".git";
+pub(super) const OF_GIT: &str = ".git";
 /// The disk space that an entry needs in addition to its content.
 const ENTRY_BYTES: u64 = 4 << 10;
 /// The disk space for another name of a file.

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use super::archive::ModuleLimits;
 use super::archive_error::ModuleArchiveError;
-use super::files::is_of_git;
+use super::files::{OF_GIT, is_of_git};
 use crate::disk::create_new_file;
 use crate::package::archive::display_name;
 
@@ -149,8 +149,12 @@ impl<'d> ModuleTarget<'d> {
         if cfg!(windows) && text.contains(['\\', ':']) {
             return Err(bad_name(name, "is not allowed on this platform"));
         }
-        if text.split(['/', '\\']).any(is_of_git) {
+        if text.split('/').any(|part| part == OF_GIT) {
             return Ok(None);
+        }
+        // It cannot be left out, because the tools may read it: `git~1:main.tf`.
+        if text.split(['/', '\\']).any(is_of_git) {
+            return Err(bad_name(name, "is another name for `.git` on some systems"));
         }
         let parts = text.split('/');
         let parts: Vec<&str> = parts.filter(|part| !matches!(*part, "" | ".")).collect();
