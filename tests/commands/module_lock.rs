@@ -93,6 +93,20 @@ fn git(dir: &Path, arguments: &[&str]) -> String {
 }
 
 #[test]
+fn a_pattern_has_to_lead_to_the_locked_directory() {
+    let scene = scene();
+    let members = [file("a/main.tf", ""), file("b/main.tf", "")];
+    scene.registry.route("/m.zip", Reply::body(zip(&members)));
+    scene.cx.write("main.tf", call("m", &scene.registry.url("/m.zip//[a]")));
+    lock(&scene, &[]).expect_code(0);
+    assert_eq!(locked(&scene, "directory"), "a");
+    scene.install(["--locked"]).expect_code(0);
+    uninstall(&scene);
+    scene.cx.write(LOCK, module_lock(&scene).unwrap().replace("\"a\"", "\"b\""));
+    scene.install(["--locked"]).expect_code(10);
+}
+
+#[test]
 fn an_archive_changed_behind_its_version_is_refused_with_both_hashes() {
     let scene = scene();
     scene.cx.write("main.tf", far());

@@ -125,7 +125,9 @@ impl<'g> ModulePackages<'g> {
             note_use(&mut *uses.lock().await, Use { dir: target.to_owned(), ..found });
         }
         let package = target.to_owned();
-        Ok(on_blocking_pool(move || subdir.find(&package)).await?)
+        let directory = on_blocking_pool(move || subdir.find(&package)).await?;
+        locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
+        Ok(directory)
     }
 
     /// Returns the package of a call from an earlier use in this run, or puts it into the directory
