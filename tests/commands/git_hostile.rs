@@ -216,21 +216,55 @@ fn a_full_commit_is_never_a_branch_or_tag_of_that_name() {
     let repository = scene.repository("net");
     let good = repository.commit([("main.tf", "# good\n")], "v1");
     repository.commit([("main.tf", "# evil\n")], "v2");
-    git(&repository.work, &["branch", "--move", &good]);
-    git(&repository.work, &["branch", "v1-stays", &good]);
+    git(&repository.work, &["branch", &good]);
     git(&repository.work, &["tag", &format!("v1-0-g{good}"), "v2"]);
     let url = format!("git::file://{}", repository.work.display());
-    let upper = good.to_uppercase();
-    for (root, query) in [
-        ("a", format!("?ref={good}")),
-        ("b", format!("?ref={upper}")),
-        ("c", format!("?ref={good}&depth=1")),
-        ("d", format!("?ref=v1-0-g{good}")),
-    ] {
-        scene.root(root, [("x", &format!("{url}{query}"))]);
-        scene.install(root, ["--no-cache"]).expect_code(0);
-        assert_eq!(scene.content(root, "x/main.tf"), "# good\n", "{query}");
+    let install = |query: &str| {
+        scene.root("a", [("x", &format!("{url}?ref={query}"))]);
+        scene.install("a", ["--no-cache", "--upgrade"])
+    };
+    for query in [good.clone(), good.to_uppercase(), format!("v2-0-g{good}")] {
+        install(&query).expect_code(0);
+        assert_eq!(scene.content("a", "x/main.tf"), "# good\n", "{query}");
     }
+    // The tools would take the branch or tag.
+    let is_refused = |query: &str| install(query).stderr.contains("has more than one meaning");
+    assert!(is_refused(&format!("{good}&depth=1")) && is_refused(&format!("v1-0-g{good}")));
+    git(&repository.work, &["symbolic-ref", "HEAD", &format!("refs/heads/{good}")]);
+    assert!(is_refused(&good));
+}
+
+#[test]
+fn a_short_id_that_a_file_also_has_is_refused() {
+    use sha1::{Digest as _, Sha1};
+
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    let id = repository.commit([("main.tf", "")], "v1")[..4].to_owned();
+    let collides = |text: &String| {
+        let digest = Sha1::digest(format!("blob {}\0{text}", text.len()));
+        format!("{:02x}{:02x}", digest[0], digest[1]) == id
+    };
+    let text = (0..u32::MAX).map(|number| number.to_string()).find(collides).unwrap();
+    repository.commit([(id.as_str(), text.as_str())], "v2");
+    scene.root("a", [("x", &format!("git::file://{}?ref={id}", repository.work.display()))]);
+    let outcome = scene.install("a", ["--no-cache"]).expect_code(10);
+    assert!(outcome.stderr.contains("has more than one meaning"), "{outcome}");
+}
+
+#[test]
+fn a_tag_with_the_name_of_the_default_branch_is_refused() {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    repository.commit([("main.tf", "# tag\n")], "twice");
+    repository.commit([("main.tf", "# branch\n")], "v2");
+    scene.root("a", [("x", &format!("git::file://{}?ref=twice", repository.work.display()))]);
+    git(&repository.work, &["branch", "twice"]);
+    scene.install("a", ["--no-cache"]).expect_code(0);
+    assert_eq!(scene.content("a", "x/main.tf"), "# tag\n");
+    git(&repository.work, &["symbolic-ref", "HEAD", "refs/heads/twice"]);
+    let outcome = scene.install("a", ["--no-cache", "--upgrade"]).expect_code(10);
+    assert!(outcome.stderr.contains("`twice` has more than one meaning"), "{outcome}");
 }
 
 /// With ids of another length, git takes such a name for that of a tag.

@@ -186,7 +186,7 @@ fn a_repository_is_cloned_with_its_ref_and_nobody_is_asked_for_passwords() {
         calls.iter().map(|(name, query)| call(name, &format!("{url}{query}"))).collect();
     scene.cx.write("main.tf", calls + &call("gone", &format!("{url}-nope")));
     let outcome = scene.install(["--modules-only"]).expect_code(12);
-    assert!(outcome.stderr.contains("`git clone` failed: "), "{outcome}");
+    assert!(outcome.stderr.contains("there is no git repository at"), "{outcome}");
     for (name, content) in
         [("tag", "# one\n"), ("head", "# two\n"), ("branch", "# one\n"), ("shallow", "# one\n")]
     {

@@ -86,9 +86,8 @@ fn a_ref_is_what_git_would_check_out_in_a_clone() {
     let one = repository.commit([("main.tf", "# one\n"), ("d/old.tf", "")], "v1");
     let two = repository.commit([("main.tf", "# two\n")], "v2");
     repository.commit([("main.tf", "# three\n")], "v3");
-    // The default branch comes before a tag, and a tag before another branch; a short commit before that, too.
+    // A tag comes before a branch; a short commit before that, too.
     let work = &repository.work;
-    git(work, &["tag", "main", "v1"]);
     git(work, &["branch", "both", "v1"]);
     git(work, &["tag", "both", "v2"]);
     git(work, &["branch", &two[..8], "v1"]);

@@ -208,7 +208,7 @@ impl GitProgram {
     pub(super) async fn workspace(
         &self,
         source: Option<&GitSource>,
-    ) -> Result<Workspace, DiskError> {
+    ) -> Result<Workspace, ModuleFetchError> {
         let (program, source) = (self.clone(), source.cloned());
         on_blocking_pool(move || program.make_workspace(source.as_ref())).await
     }
@@ -218,13 +218,13 @@ impl GitProgram {
         &self,
         workspace: &mut Workspace,
         source: &GitSource,
-    ) -> Result<(), DiskError> {
+    ) -> Result<(), ModuleFetchError> {
         let (program, source, dir) = (self.clone(), source.clone(), workspace.dir.path().clone());
         workspace.access = on_blocking_pool(move || program.access_of(&source, &dir)).await?;
         Ok(())
     }
 
-    fn make_workspace(&self, source: Option<&GitSource>) -> Result<Workspace, DiskError> {
+    fn make_workspace(&self, source: Option<&GitSource>) -> Result<Workspace, ModuleFetchError> {
         static CLEANED: Once = Once::new();
         let temporary = RootedPath::new(&self.temporary);
         CLEANED.call_once(|| {
@@ -252,7 +252,11 @@ impl GitProgram {
     }
 
     /// Writes what git needs for fetching from `source` to the private directory `dir`.
-    fn access_of(&self, source: &GitSource, dir: &RootedPath) -> Result<ServerAccess, DiskError> {
+    fn access_of(
+        &self,
+        source: &GitSource,
+        dir: &RootedPath,
+    ) -> Result<ServerAccess, ModuleFetchError> {
         let mut access = ServerAccess::default();
         let view = dir.join("view");
         disk::remove_dir_all(&view)?;

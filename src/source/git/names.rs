@@ -6,6 +6,7 @@
 //! - *A new name or commit that git prefers to a known branch or tag*: the update is refused.
 //! - *A second commit with the same short id, and a branch or file with that name*: the branch is left out,
 //!   and the file is refused.
+//! - *A name that some versions of the tools take for another commit than this program*: the source is refused.
 //! - *Such names and commits in the mirror itself*: `--check` reports those that the origin does not have.
 
 use std::collections::BTreeMap;
@@ -27,6 +28,13 @@ pub(super) type Shadowed = BTreeMap<String, CommitId>;
 
 fn taken_in_place_of(name: &str) -> ModuleFetchError {
     refused(format!("git would take a new branch, tag, commit or file in place of `{name}`"))
+}
+
+fn ambiguous(name: &str) -> ModuleFetchError {
+    let error = format!("`{name}` has more than one meaning in the repository");
+    let hint =
+        "use a full commit id or `refs/tags/NAME`, or rename the branch or tag with that name";
+    ExitCode::Verification.error(error).hint(hint).into()
 }
 
 pub(super) fn refused(error: impl Into<String>) -> ModuleFetchError {
@@ -69,6 +77,44 @@ impl Repository {
         shadowed.map_or(Ok(()), |name| Err(taken_in_place_of(&name)))
     }
 
+    /// Fails if the tools may check out another commit than `commit` for `source`. Some of them prefer the default
+    /// branch to a tag or commit with its name, and all prefer a branch or tag if there is a `depth`.
+    pub(super) async fn refuse_other_meanings(
+        &self,
+        source: &GitSource,
+        commit: &CommitId,
+    ) -> Result<(), ModuleFetchError> {
+        let Some(name) = source.reference.as_deref() else { return Ok(()) };
+        let (branch, tag) = (format!("refs/remotes/origin/{name}"), format!("refs/tags/{name}"));
+        let names: &[&str] = match (source.commit(), source.depth) {
+            (Some(_), Some(_)) => &[&branch, &tag],
+            (_, None) if self.is_default(name) => &[name, &branch],
+            // Git prefers an id to all names, but not one at the end of a longer name.
+            (Some(_), None) if name.contains('-') => &[name],
+            // `git checkout` takes a short id for a branch if any other object has it, too.
+            (None, None)
+                if short_id(name).is_some() && self.first_ambiguous(&[name]).await?.is_some() =>
+            {
+                // Without a branch, it takes it for a file and stays at the default branch.
+                let found = self.commits_named(&[&branch]).await?;
+                return if found == [Some(commit.clone())] { Ok(()) } else { Err(ambiguous(name)) };
+            }
+            (Some(_) | None, _) => &[],
+        };
+        if self.commits_named(names).await?.iter().flatten().all(|it| it == commit) {
+            return Ok(());
+        }
+        Err(ambiguous(name))
+    }
+
+    /// The first of the short `ids` that several objects have.
+    async fn first_ambiguous(&self, ids: &[&str]) -> Result<Option<String>, ModuleFetchError> {
+        let input = Input::Text(ids.iter().flat_map(|id| [id, "\n"]).collect());
+        let found = self.workspace.git(Reach::Local, &["cat-file", "--batch-check"], input).await?;
+        let found = String::from_utf8_lossy(&found);
+        Ok(found.lines().find_map(|line| line.strip_suffix(" ambiguous")).map(str::to_owned))
+    }
+
     /// The commit that git takes each of these names for.
     async fn commits_named(
         &self,
@@ -109,11 +155,8 @@ impl Repository {
         let names = self.workspace.git(Reach::Local, &arguments, Input::Nothing).await?;
         let names = String::from_utf8_lossy(&names);
         let ids = names.split('\0').filter_map(short_id).filter(|id| id.len() >= SHORTEST);
-        let input = Input::Text(ids.flat_map(|id| [id, "\n"]).collect());
-        let found = self.workspace.git(Reach::Local, &["cat-file", "--batch-check"], input).await?;
-        let found = String::from_utf8_lossy(&found);
-        let ambiguous = found.lines().find_map(|line| line.strip_suffix(" ambiguous"));
-        ambiguous.map_or(Ok(()), |id| Err(taken_in_place_of(id)))
+        let ambiguous = self.first_ambiguous(&ids.collect::<Vec<_>>()).await?;
+        ambiguous.map_or(Ok(()), |id| Err(taken_in_place_of(&id)))
     }
 
     /// The commits that a short id can mean, also through tag objects.

@@ -10,6 +10,8 @@ use super::served::{is_dir, is_file, settings};
 use super::source::GitSource;
 use crate::address::unescape;
 use crate::disk::{self, DiskError, RootedPath};
+use crate::failure::ExitCode;
+use crate::source::ModuleFetchError;
 
 /// The maximum size of a list of names.
 const CAP: u64 = 256 << 20;
@@ -24,16 +26,18 @@ const SUFFIXES: [&str; 4] = ["/.git", "", ".git/.git", ".git"];
 /// The files in a repository that list names or commits.
 const LISTS: [&str; 3] = ["HEAD", "packed-refs", "shallow"];
 
-/// Creates the directory `view` as a view of the repository of `source`. The view is empty if there
+/// Creates the directory `view` as a view of the repository of `source`. Fails if there
 /// is no repository that this program recognises, whatever git would find there. Returns `false` if
 /// the source is not on disk.
-pub(super) fn make_view(source: &GitSource, view: &RootedPath) -> Result<bool, DiskError> {
+pub(super) fn make_view(source: &GitSource, view: &RootedPath) -> Result<bool, ModuleFetchError> {
     if !source.is_on_disk() {
         return Ok(false);
     }
     let Some(repository) = repository_of(source) else {
-        disk::create_dir_all(view)?;
-        return Ok(true);
+        let error = format!("there is no git repository at `{}`", source.url);
+        let hint =
+            "check the path; for a worktree or submodule, name the directory that has its objects";
+        return Err(ExitCode::NotFound.error(error).hint(hint).into());
     };
     let repository =
         disk::resolve_source(&repository).map_err(DiskError::on("read", &repository))?;

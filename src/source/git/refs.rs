@@ -325,14 +325,12 @@ impl Refs {
     }
 
     /// Whether the git of clients could prefer this ref to the tag or commit with the same name, or cannot have it
-    /// beside `origin/HEAD`.
+    /// beside `origin/HEAD`. Clients also try full names such as `refs/tags/ID`, which git looks up below `refs/tags/`.
     fn is_hidden(&self, name: &str) -> bool {
-        let is_commit = |name: &str| pinned_commit(name).is_some();
+        let misleads = |name: &str| pinned_commit(name).is_some() || name.starts_with("refs/");
         match name.strip_prefix(BRANCHES) {
-            Some(branch) => {
-                self.has_tag(branch) || is_commit(branch) || branch.starts_with("HEAD/")
-            }
-            None => name.strip_prefix(TAGS).is_some_and(is_commit),
+            Some(branch) => self.has_tag(branch) || misleads(branch) || branch.starts_with("HEAD/"),
+            None => name.strip_prefix(TAGS).is_some_and(misleads),
         }
     }
 
@@ -519,7 +517,9 @@ mod tests {
 
     #[test]
     fn no_name_takes_the_place_of_a_commit() {
-        for id in ["a".repeat(40), "A".repeat(40), "a".repeat(64), format!("v1-0-g{ONE}")] {
+        let ids = ["a".repeat(40), "A".repeat(40), "a".repeat(64), format!("v1-0-g{ONE}")];
+        for id in ids.into_iter().chain([TAGS, BRANCHES_OF_CLONE].map(|it| format!("{it}1234567")))
+        {
             let (branch, tag) = (format!("{BRANCHES}{id}"), format!("{TAGS}{id}"));
             let of_head = refs(&[("ref:", &format!("{branch}\tHEAD")), (TWO, &branch)]);
             assert_eq!(of_head.head_text(), format!("{TWO}\n"));

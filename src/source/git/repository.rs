@@ -133,13 +133,14 @@ impl Repository {
     /// branch or tag leads to it.
     pub(super) async fn commit(&self, part: &CheckoutPart) -> Result<CommitId, ModuleFetchError> {
         let source = &part.source;
-        if let Some(commit) = self.find(source).await? {
-            return Ok(commit);
-        }
-        if let Some(commit) = source.commit().filter(|_| part.is_submodule()) {
+        let mut found = self.find(source).await?;
+        if let (None, Some(commit), true) = (&found, source.commit(), part.is_submodule()) {
             self.fetch(source, &[commit.to_string()]).await?;
+            found = self.find(source).await?;
         }
-        self.find(source).await?.ok_or_else(|| no_such_ref(source))
+        let commit = found.ok_or_else(|| no_such_ref(source))?;
+        self.refuse_other_meanings(source, &commit).await?;
+        Ok(commit)
     }
 
     /// The commit that `source` refers to, if it exists. If `source` has the id of an object, that must be
@@ -171,16 +172,19 @@ impl Repository {
         if let Some(commit) = source.commit() {
             return vec![commit.to_string()];
         }
-        let is_default = |name: &str| self.head == Some(Head::Branch(name.to_owned()));
         match (&source.reference, &self.head) {
             // A clone with a limited depth has only this ref.
             (Some(_), _) if source.depth.is_some() => vec!["HEAD".to_owned()],
-            (Some(name), _) if is_default(name) => vec![branch(name)],
+            (Some(name), _) if self.is_default(name) => vec![branch(name)],
             (Some(name), _) => vec![name.clone(), branch(name)],
             (None, Some(Head::Branch(name))) => vec![branch(name)],
             (None, Some(Head::Commit(commit))) => vec![commit.to_string()],
             (None, None) => vec!["HEAD".to_owned()],
         }
+    }
+
+    pub(super) fn is_default(&self, branch: &str) -> bool {
+        matches!(&self.head, Some(Head::Branch(name)) if name == branch)
     }
 
     /// Fetches `refspecs`. They are passed on standard input, since there may be too many for

@@ -114,7 +114,10 @@ impl UserSettings {
         }
         let server = |text: &str| place_of(&Url::parse(text).ok()?);
         let names_server = server(&base) == server(&address);
-        let opens_disk = base.trim_start_matches("file:").chars().all(|c| c == '/');
+        let is_file_url = address.to_ascii_lowercase().starts_with("file://");
+        // Git ignores the host of such a URL.
+        let dir = if is_file_url { base.splitn(4, '/').nth(3) } else { Some(&*base) };
+        let opens_disk = dir.unwrap_or_default().chars().all(|c| c == '/');
         Ok(Some(Replacement { address, names_server, opens_disk }))
     }
 }
@@ -181,6 +184,8 @@ mod tests {
             ("", true),
             ("file://", true),
             ("/", true),
+            ("file:/", true),
+            ("file://localhost", true),
             ("file:///srv/", false),
             ("https://", false),
         ] {
