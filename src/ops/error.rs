@@ -129,7 +129,8 @@ pub enum OpError {
     #[error("`{addr}` {version} is not published for any platform of the mirror")]
     NoPlatformOfMirror { addr: ProviderAddr, version: Version },
     #[error(
-        "the lock file selects `{addr}` {locked}, but the configuration requires `{constraints}`"
+        "the lock file selects `{addr}` {locked}, but the configuration requires {}",
+        if constraints.is_empty() { "a version that is not a prerelease".to_owned() } else { format!("`{constraints}`") }
     )]
     LockedVersion { addr: ProviderAddr, locked: Version, constraints: VersionConstraints },
     #[error(transparent)]
