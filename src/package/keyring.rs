@@ -9,7 +9,7 @@
 //! - a text of unbounded size or with endless packets: both are capped before and while reading;
 //! - thousands of copies of a signature or subkey, each to be verified: only one is kept;
 //! - thousands of keys, or numbers so large that computing with them takes seconds: see `effort`
-//!   and the limit for DSA;
+//!   and the limit for DSA; secret keys are not even parsed;
 //! - a signature that cannot be parsed (it might be a revocation): the whole certificate is
 //!   dropped;
 //! - a revocation moved to a place where a reader would overlook it: it counts anywhere in the
@@ -40,6 +40,17 @@ const MAX_PACKETS: usize = 20_000;
 const MAX_DSA: usize = 1300;
 /// The offset of the algorithm's number in a key, and the number of DSA.
 const DSA: (usize, u8) = (5, 17);
+
+/// The packets that are parsed. Others, such as secret keys, would take time for nothing.
+const USED: [Tag; 7] = [
+    Tag::PublicKey,
+    Tag::PublicSubkey,
+    Tag::UserId,
+    Tag::Signature,
+    Tag::Marker,
+    Tag::Trust,
+    Tag::Padding,
+];
 
 /// Why a listed key cannot be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -112,7 +123,8 @@ pub(super) fn read_keyring(text: &str, effort: &Effort) -> Result<Vec<Certificat
             return Err(KeyTextError::TooLarge);
         }
         // Even parsing such a key computes with it.
-        if is_key && bytes.len() > MAX_DSA && bytes.get(DSA.0) == Some(&DSA.1) {
+        let is_large = is_key && bytes.len() > MAX_DSA && bytes.get(DSA.0) == Some(&DSA.1);
+        if is_large || !USED.contains(&header.tag()) {
             grouping.unreadable(header.tag());
             continue;
         }

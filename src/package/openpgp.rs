@@ -26,6 +26,7 @@ use std::rc::Rc;
 use std::time::SystemTime;
 
 use pgp::packet::{Packet, PacketParser, Signature, SignatureType, SignatureVersion};
+use pgp::types::Tag;
 
 use crate::document::SigningKey;
 
@@ -40,6 +41,8 @@ use super::signature_facts::{
 
 const MAX_SIGNATURE: usize = 1 << 20;
 const MAX_SIGNATURES: usize = 64;
+/// A signature has one issuer. Each one that it names is compared with every key.
+const MAX_ISSUERS: usize = 8;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Signer {
@@ -147,13 +150,21 @@ impl Signatures {
             return Err(too_large);
         }
         let mut packets = Vec::new();
-        for packet in PacketParser::new(bytes) {
-            match packet {
-                Ok(Packet::Signature(signature)) if packets.len() < MAX_SIGNATURES => {
+        let mut parser = PacketParser::new(bytes);
+        while let Some(body) = parser.next_ref() {
+            // Parsing a key can take minutes.
+            let body = body.ok().filter(|body| body.packet_header().tag() == Tag::Signature);
+            match body.and_then(|body| Packet::from_reader(body.packet_header(), body).ok()) {
+                Some(Packet::Signature(signature))
+                    if packets.len() < MAX_SIGNATURES
+                        && signature.issuer_key_id().len()
+                            + signature.issuer_fingerprint().len()
+                            <= MAX_ISSUERS =>
+                {
                     packets.push(signature);
                 }
-                Ok(Packet::Signature(_)) => return Err(too_large),
-                Ok(_) | Err(_) => {
+                Some(Packet::Signature(_)) => return Err(too_large),
+                Some(_) | None => {
                     return Ok(Self { packets, ends_in_garbage: true });
                 }
             }

@@ -341,6 +341,14 @@ fn refuses_keys_with_signatures_without_end() {
 }
 
 #[test]
+fn refuses_signatures_with_many_issuers() {
+    let acme = Forge::new(1);
+    let issuers = vec![SubpacketData::IssuerFingerprint(acme.primary.fingerprint()); 9];
+    let refused = verify(&acme.signature(SIGNED, issuers), &[acme.block(vec![])]);
+    assert!(matches!(refused, Err(SignatureError::TooLarge { .. })), "{refused:?}");
+}
+
+#[test]
 fn refuses_dsa_keys_of_a_size_that_takes_minutes() {
     let number = |bytes: &[u8]| {
         let bits = bytes.len() * 8 - bytes[0].leading_zeros() as usize;
@@ -353,11 +361,16 @@ fn refuses_dsa_keys_of_a_size_that_takes_minutes() {
         [&[4, 0, 0, 0, 0, 17][..], &number(&prime), &number(&[2]), &number(&[2]), &number(&almost)];
     let key = key.concat();
     let length = u32::try_from(key.len()).unwrap().to_be_bytes();
-    let block = Block([&[0xc6, 0xff][..], &length, &key].concat());
-    let refused = verify(&Forge::new(1).signature(SIGNED, vec![]), &[block]);
-    let source = KeyTextError::NoKey;
-    let expected = SignatureError::UnreadableKey { position: 1, count: 1, source };
-    assert_eq!(refused, Err(expected));
+    let acme = Forge::new(1);
+    // A public key and a secret key.
+    for tag in [0xc6, 0xc5] {
+        let packet = [&[tag, 0xff][..], &length, &key].concat();
+        let signature = acme.signature(SIGNED, vec![]);
+        let source = KeyTextError::NoKey;
+        let expected = SignatureError::UnreadableKey { position: 1, count: 1, source };
+        assert_eq!(verify(&signature, &[Block(packet.clone())]), Err(expected));
+        assert_eq!(verify(&[signature, packet].concat(), &[acme.block(vec![])]), Ok(acme.signer()));
+    }
 }
 
 #[test]

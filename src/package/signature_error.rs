@@ -17,7 +17,7 @@ pub enum SignatureError {
     Armored,
     #[error("the signature is not a binary detached OpenPGP signature")]
     Malformed,
-    #[error("the signature exceeds {limit} bytes or {packets} packets")]
+    #[error("the signature exceeds {limit} bytes or {packets} packets, or names too many keys")]
     TooLarge { limit: usize, packets: usize },
     /// The keys have more signatures than any real publisher's.
     #[error("the signing keys listed by the registry need more than {limit} verification steps")]
