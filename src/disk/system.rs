@@ -230,7 +230,25 @@ pub(super) fn is_written_by_others(_dir: &Path, _sticky: StickyBit) -> io::Resul
 #[cfg(unix)]
 pub(super) fn is_anothers(metadata: &std::fs::Metadata) -> bool {
     let owner = std::os::unix::fs::MetadataExt::uid(metadata);
-    owner != 0 && owner != rustix::process::geteuid().as_raw()
+    owner != 0 && !is_same_id(owner, rustix::process::geteuid().as_raw())
+}
+
+/// Whether two ids certainly mean the same user or group.
+#[cfg(unix)]
+fn is_same_id(one: u32, other: u32) -> bool {
+    static UNMAPPED: std::sync::LazyLock<Option<u32>> = std::sync::LazyLock::new(|| {
+        let read = |path| std::fs::read_to_string(path).ok();
+        unmapped_id(&read("/proc/self/uid_map")?, read("/proc/sys/kernel/overflowuid").as_deref())
+    });
+    one == other && *UNMAPPED != Some(one)
+}
+
+/// In a user namespace of Linux, all users outside of its `map` have one id.
+#[cfg(unix)]
+fn unmapped_id(map: &str, setting: Option<&str>) -> Option<u32> {
+    const NOBODY: u32 = 65534;
+    let has_all = map.split_whitespace().eq(["0", "0", "4294967295"]);
+    (!has_all).then(|| setting.and_then(|id| id.trim().parse().ok()).unwrap_or(NOBODY))
 }
 
 /// Whether two files or directories belong to the same user, or the first to this one. A link counts
@@ -241,7 +259,9 @@ pub fn have_same_owner(one: &Path, other: &Path) -> bool {
 
     let owner = |path: &Path| path.symlink_metadata().map(|found| found.uid());
     match (owner(one), owner(other)) {
-        (Ok(one), Ok(other)) => one == other || one == rustix::process::geteuid().as_raw(),
+        (Ok(one), Ok(other)) => {
+            is_same_id(one, other) || is_same_id(one, rustix::process::geteuid().as_raw())
+        }
         (Err(_), _) | (_, Err(_)) => false,
     }
 }
@@ -260,9 +280,9 @@ pub(super) fn is_readable_by_owner_of(path: &Path, other: &std::fs::Metadata) ->
 
     let Ok(found) = path.symlink_metadata() else { return false };
     let right = if found.is_dir() { 0o1 } else { 0o4 };
-    let needed = if found.gid() == other.gid() { right << 3 } else { right << 3 | right };
+    let needed = if is_same_id(found.gid(), other.gid()) { right << 3 } else { right << 3 | right };
     (found.mode() & needed == needed && !has_access_list(path))
-        || (is_anothers(&found) && found.uid() == other.uid())
+        || (is_anothers(&found) && is_same_id(found.uid(), other.uid()))
 }
 
 /// The standard library does not provide owners on this system.
@@ -395,7 +415,7 @@ pub(super) fn is_written_by_owner_of(file: &std::fs::File, other: &std::fs::File
     let (Ok(found), Ok(other)) = (file.metadata(), other.metadata()) else {
         return false;
     };
-    found.uid() == other.uid() && found.mode() & OTHERS_WRITE == 0
+    is_same_id(found.uid(), other.uid()) && found.mode() & OTHERS_WRITE == 0
 }
 
 /// This cannot be determined on this system.
@@ -696,6 +716,14 @@ pub(super) fn resolved(path: &Path) -> io::Result<std::path::PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[cfg(unix)]
+    #[test]
+    fn one_id_means_nobody_in_particular_in_a_user_namespace() {
+        assert_eq!(unmapped_id("   0   0 4294967295\n", Some("65534\n")), None);
+        assert_eq!(unmapped_id("0 1000 1\n", Some("7\n")), Some(7));
+        assert_eq!(unmapped_id("65534 1000 1\n", None), Some(65534));
+    }
 
     #[test]
     fn files_in_different_directories_are_of_one_file_system() {
