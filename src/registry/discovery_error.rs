@@ -62,7 +62,9 @@ pub enum DiscoveryError {
 }
 
 fn not_offered(host: &Hostname, service: &str, others: &[String]) -> String {
-    if others.is_empty() {
+    if others.iter().any(|other| other == service) {
+        format!("host `{host}` offers `{service}`, but not as a URL")
+    } else if others.is_empty() {
         format!("host `{host}` does not offer a registry of this kind (`{service}`)")
     } else {
         format!(
