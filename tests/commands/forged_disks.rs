@@ -333,6 +333,8 @@ fn default_branch_gets_new_attributes_but_no_encoding_from_a_disk() {
     fs::create_dir(dir.join("sub")).unwrap();
     for (file, text, code) in [
         (".gitattributes", "* text=auto\n", 0),
+        (".gitattributes", "identity text\n", 0),
+        ("sub/.gitattributes", "*.tf ident", 10),
         ("sub/.gitattributes", "*.tf working-tree-encoding=ASCII\n#\0\n", 10),
     ] {
         fs::write(dir.join(file), text).unwrap();

@@ -231,7 +231,44 @@ fn a_full_commit_is_never_a_branch_or_tag_of_that_name() {
     let is_refused = |query: &str| install(query).stderr.contains("has more than one meaning");
     assert!(is_refused(&format!("{good}&depth=1")) && is_refused(&format!("v1-0-g{good}")));
     git(&repository.work, &["symbolic-ref", "HEAD", &format!("refs/heads/{good}")]);
-    assert!(is_refused(&good));
+    assert!([good.as_str(), &good.to_uppercase(), "v1"].into_iter().all(is_refused));
+}
+
+#[test]
+fn a_depth_needs_a_ref_or_a_default_branch() {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    repository.commit([("main.tf", "")], "v1");
+    git(&repository.work, &["checkout", "--quiet", "--detach"]);
+    scene.root("a", [("x", &format!("git::file://{}?depth=1", repository.work.display()))]);
+    let outcome = scene.install("a", ["--no-cache"]).expect_code(10);
+    assert!(outcome.stderr.contains("`HEAD` has more than one meaning"), "{outcome}");
+}
+
+#[test]
+fn a_file_is_not_rewritten_in_another_way_than_for_the_tools() {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    let files = [("d/main.tf", "# $Id$\n"), ("run.bat", "x\n"), (".gitattributes", "*.tf ident\n")];
+    repository.commit(files, "v1");
+    let install = |query: &str| {
+        scene.root("a", [("x", &format!("git::file://{}?{query}", repository.work.display()))]);
+        scene.install("a", ["--no-cache", "--upgrade"])
+    };
+    for (attributes, refused) in [
+        ("* text=auto ident\n*.bat eol=crlf\n", None),
+        ("*.tf ident=set\n", Some("main.tf")),
+        ("*.tf ident eol=crlf\n", Some("main.tf")),
+        ("*.tf ident\n*.bat working-tree-encoding=UTF-16LE\n", Some("run.bat")),
+    ] {
+        fs::write(repository.work.join(".gitattributes"), attributes).unwrap();
+        git(&repository.work, &["update-index", ".gitattributes"]);
+        git(&repository.work, &["commit", "--quiet", "-m", "x"]);
+        let outcome = install("ref=v1").expect_code(if refused.is_some() { 10 } else { 0 });
+        let is_named = |name| outcome.stderr.contains(&format!("would get another `{name}`"));
+        assert!(refused.is_none_or(is_named), "{outcome}");
+    }
+    install("ref=v1&depth=1").expect_code(0);
 }
 
 #[test]
@@ -256,15 +293,16 @@ fn a_short_id_that_a_file_also_has_is_refused() {
 fn a_tag_with_the_name_of_the_default_branch_is_refused() {
     let scene = ModuleScene::new();
     let repository = scene.repository("net");
-    repository.commit([("main.tf", "# tag\n")], "twice");
+    // Git allows this space in names.
+    repository.commit([("main.tf", "# tag\n")], "twice\u{a0}");
     repository.commit([("main.tf", "# branch\n")], "v2");
-    scene.root("a", [("x", &format!("git::file://{}?ref=twice", repository.work.display()))]);
-    git(&repository.work, &["branch", "twice"]);
+    scene.root("a", [("x", &format!("git::file://{}?ref=twice%C2%A0", repository.work.display()))]);
+    git(&repository.work, &["branch", "twice\u{a0}"]);
     scene.install("a", ["--no-cache"]).expect_code(0);
     assert_eq!(scene.content("a", "x/main.tf"), "# tag\n");
-    git(&repository.work, &["symbolic-ref", "HEAD", "refs/heads/twice"]);
+    git(&repository.work, &["symbolic-ref", "HEAD", "refs/heads/twice\u{a0}"]);
     let outcome = scene.install("a", ["--no-cache", "--upgrade"]).expect_code(10);
-    assert!(outcome.stderr.contains("`twice` has more than one meaning"), "{outcome}");
+    assert!(outcome.stderr.contains("has more than one meaning"), "{outcome}");
 }
 
 /// With ids of another length, git takes such a name for that of a tag.

@@ -18,7 +18,8 @@ use std::path::Path;
 use std::pin::pin;
 use std::time::Duration;
 
-use super::command::Workspace;
+use super::command::{Input, Workspace};
+use super::default_branch::compare_kept_files;
 use super::effort::Effort;
 use super::lfs::warn_of_pointers;
 use super::repository::Repository;
@@ -38,6 +39,8 @@ const MOST: usize = 1000;
 const LONGEST_PATH: usize = 4096;
 /// Where a common filter (git-lfs) stores its downloads, below a repository.
 const FETCHED_BY_FILTER: &str = "lfs";
+/// Where files are written for a comparison, below a repository.
+const KEPT: &str = "kept";
 /// How often to check what git has written.
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
 
@@ -115,7 +118,12 @@ impl Checkout {
         repository.workspace.stream(&list, &mut take).await?;
         let Tree { submodules, has_names, .. } = tree;
         let dir = self.directory_of(part.place.clone()).await?;
-        self.write(&repository.workspace, &dir, &name).await?;
+        let arguments = ["read-tree", "--reset", "-u", &name];
+        self.write(&repository.workspace, &dir, &arguments, Input::Nothing).await?;
+        // Otherwise the tools do not check the default branch out first.
+        if part.source.reference.is_some() && part.source.depth.is_none() && !part.is_submodule() {
+            self.compare_with_default_branch(&repository, commit).await?;
+        }
         if repository.workspace.lfs.is_none() {
             warn_of_pointers(&part.source, &dir);
         }
@@ -132,19 +140,35 @@ impl Checkout {
         Ok(())
     }
 
-    /// Lets git write the files of `commit` to `dir`, and stops it if there are too many.
+    async fn compare_with_default_branch(
+        &self,
+        repository: &Repository,
+        commit: &CommitId,
+    ) -> Result<(), ModuleFetchError> {
+        let Some(paths) = repository.stage_kept_files(commit).await? else {
+            return Ok(());
+        };
+        let (kept, written) = (repository.workspace.repository().join(KEPT), self.dest.clone());
+        disk::create_dir_all(&kept)?;
+        let arguments = ["checkout-index", "--stdin", "-z"];
+        self.write(&repository.workspace, &kept, &arguments, Input::Bytes(paths)).await?;
+        on_blocking_pool(move || compare_kept_files(&kept, &written)).await
+    }
+
+    /// Lets git write files to `dir`, and stops it if there are too many.
     async fn write(
         &self,
         workspace: &Workspace,
         dir: &Path,
-        commit: &str,
+        arguments: &[&str],
+        input: Input,
     ) -> Result<(), ModuleFetchError> {
-        let arguments = ["read-tree", "--reset", "-u", commit];
-        let mut writing = pin!(workspace.write_files(dir, &arguments));
+        let mut writing = pin!(workspace.write_files(dir, arguments, input));
         loop {
             let written = tokio::time::timeout(LOOK_AGAIN, &mut writing).await;
-            let fetched = workspace.repository().join(FETCHED_BY_FILTER);
-            let (dirs, limits) = ([self.dest.clone(), fetched], self.count.limits);
+            let [fetched, kept] =
+                [FETCHED_BY_FILTER, KEPT].map(|it| workspace.repository().join(it));
+            let (dirs, limits) = ([self.dest.clone(), fetched, kept], self.count.limits);
             let is_within = move || dirs.iter().all(|dir| are_within(dir, limits));
             if !on_blocking_pool(is_within).await {
                 return Err(too_large(limits));
@@ -272,7 +296,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::source::git::command::{GitProgram, Input, Reach};
+    use crate::source::git::command::{GitProgram, Reach};
 
     const COMMIT: &str = "1111111111111111111111111111111111111111";
 

@@ -184,6 +184,7 @@ struct ServerAccess {
 pub(super) enum Input {
     Nothing,
     Text(String),
+    Bytes(Vec<u8>),
     File(File),
 }
 
@@ -407,6 +408,7 @@ impl Workspace {
         &self,
         work_tree: &Path,
         arguments: &[&str],
+        input: Input,
     ) -> Result<(), ModuleFetchError> {
         let without = || WITHOUT_LFS.map(str::to_owned).into();
         let lfs = self.lfs.as_ref().map_or_else(without, |lfs| lfs.settings.clone());
@@ -415,7 +417,7 @@ impl Workspace {
         // Other runs get these files from the package cache.
         command.env("GIT_WORK_TREE", work_tree).env_remove("GIT_LFS_SKIP_SMUDGE");
         let sink: Sink<'_> = &mut |_| Ok(());
-        match (self.run(&mut command, Reach::Local, Input::Nothing, sink).await, &self.lfs) {
+        match (self.run(&mut command, Reach::Local, input, sink).await, &self.lfs) {
             (Err(error), Some(lfs)) => Err(lfs.explained(error)),
             (written, _) => written,
         }
@@ -461,7 +463,8 @@ impl Workspace {
         let step = subcommand(command);
         let (stdin, text) = match input {
             Input::Nothing => (Stdio::null(), None),
-            Input::Text(text) => (Stdio::piped(), Some(text)),
+            Input::Text(text) => (Stdio::piped(), Some(text.into_bytes())),
+            Input::Bytes(bytes) => (Stdio::piped(), Some(bytes)),
             Input::File(file) => (file.into(), None),
         };
         command.stdin(stdin);
@@ -597,10 +600,10 @@ fn size_below(dir: &Path, extra: u64) -> u64 {
     sizes.sum()
 }
 
-async fn feed(stdin: Option<ChildStdin>, text: Option<String>) -> Result<(), ModuleFetchError> {
+async fn feed(stdin: Option<ChildStdin>, text: Option<Vec<u8>>) -> Result<(), ModuleFetchError> {
     if let (Some(mut stdin), Some(text)) = (stdin, text) {
         // If git does not read its input, its exit status explains why.
-        let _ = stdin.write_all(text.as_bytes()).await;
+        let _ = stdin.write_all(&text).await;
     }
     Ok(())
 }

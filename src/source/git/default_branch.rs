@@ -1,24 +1,60 @@
-//! Checks new commits on the default branch of a repository that others can add to.
+//! Checks how the default branch of a repository affects its other versions.
 //!
 //! The tools check that branch out first, and git then writes only what seems to differ in their `ref`. So
 //! a commit on it can change the files of all versions. Attacks and answers:
+//! - *Attributes that rewrite a file in only one of the two commits*, so that a check reads other text than the
+//!   tools: the file is written in both ways and compared. Line ends may differ, except in configuration.
+//!
+//! In a mirror that others can add to:
 //! - *A malformed tree*: refused.
-//! - *A `working-tree-encoding` that is added, removed or applied to other files*: where `.gitattributes` files
+//! - *An `ident` or `working-tree-encoding` that is added, removed or applied to other files*: where `.gitattributes` files
 //!   have one, they must not change.
 //! - *A `.gitattributes` that is listed as a submodule*, which git reads all the same: refused.
 //! - *Such a branch in the mirror itself, where the origin has no default branch*: `--check` fails.
 //! - *A file with the name of an ambiguous commit id*: refused, see `names`.
 
+use std::collections::BTreeSet;
+use std::io::{self, BufReader, Read as _};
+use std::path::Path;
+
 use super::command::{Input, Reach};
 use super::names::refused;
 use super::refs::Refs;
 use super::repository::Repository;
+use crate::disk::{self, DiskError};
+use crate::document::CommitId;
 use crate::failure::ExitCode;
 use crate::source::ModuleFetchError;
 
 const ATTRIBUTES: &str = ":(glob,icase)**/.gitattributes";
 
+/// The option of `git diff-tree` that finds the attributes with which git changes more than line ends.
+const NAMES_REWRITING: &str = "-G[^a-z]ident([^a-z]|$)|working-tree-encoding";
+
 impl Repository {
+    /// Finds the files of `commit` that the tools would keep as the attributes of the default branch have made
+    /// them. Returns their paths, each followed by a NUL byte, and puts that branch into the index. `None` if the
+    /// attributes are the same.
+    pub(super) async fn stage_kept_files(
+        &self,
+        commit: &CommitId,
+    ) -> Result<Option<Vec<u8>>, ModuleFetchError> {
+        let Some(head) = self.head_commit().await?.filter(|head| head != commit) else {
+            return Ok(None);
+        };
+        let (head, commit) = (head.to_string(), commit.to_string());
+        if self.changed_attributes("--raw", &head, &commit).await?.is_empty() {
+            return Ok(None);
+        }
+        let git = async |arguments: &[&str]| {
+            self.workspace.git(Reach::Local, arguments, Input::Nothing).await
+        };
+        let of_head = git(&["ls-tree", "-r", "-z", &head]).await?;
+        let of_commit = git(&["ls-tree", "-r", "-z", &commit]).await?;
+        git(&["read-tree", &head]).await?;
+        Ok(Some(common_paths(&of_head, &of_commit)))
+    }
+
     /// Fails if the default branch in `refs` can change what the tools get for the `known` names.
     pub(super) async fn check_default_branch(
         &self,
@@ -40,38 +76,89 @@ impl Repository {
         let empty = self.output(&["mktree"]).await?;
         for (before, after) in heads {
             let before = before.map_or_else(|| empty.clone(), |it| it.to_string());
-            self.refuse_new_encoding(&empty, &before, &after.to_string()).await?;
+            self.refuse_new_rewriting(&empty, &before, &after.to_string()).await?;
         }
         Ok(())
     }
 
-    async fn refuse_new_encoding(
+    async fn refuse_new_rewriting(
         &self,
         empty: &str,
         before: &str,
         after: &str,
     ) -> Result<(), ModuleFetchError> {
-        let changes = async |filter, from, to| {
-            self.output(&["diff-tree", "-r", "--text", filter, from, to, "--", ATTRIBUTES]).await
-        };
+        let changes = async |filter, from, to| self.changed_attributes(filter, from, to).await;
         if changes("--raw", before, after).await?.is_empty() {
             return Ok(());
         }
         for commit in [before, after] {
-            if !changes("-Gworking-tree-encoding", empty, commit).await?.is_empty()
+            if !changes(NAMES_REWRITING, empty, commit).await?.is_empty()
                 || changes("--raw", empty, commit).await?.contains(" 160000 ")
             {
                 return Err(refused(
-                    "the default branch may change a `working-tree-encoding`, which affects the files of all versions",
+                    "the default branch may change an `ident` or `working-tree-encoding`, which affects the files of all versions",
                 ));
             }
         }
         Ok(())
     }
 
+    async fn changed_attributes(
+        &self,
+        filter: &str,
+        from: &str,
+        to: &str,
+    ) -> Result<String, ModuleFetchError> {
+        self.output(&["diff-tree", "-r", "--text", filter, from, to, "--", ATTRIBUTES]).await
+    }
+
     async fn output(&self, arguments: &[&str]) -> Result<String, ModuleFetchError> {
         let output =
             self.workspace.git(Reach::Local, arguments, Input::Text(String::new())).await?;
         Ok(String::from_utf8_lossy(&output).trim().to_owned())
+    }
+}
+
+/// The paths of the entries that are in both outputs of `git ls-tree -z`, each followed by a NUL byte.
+fn common_paths(one: &[u8], other: &[u8]) -> Vec<u8> {
+    let is_end = |byte: &u8| *byte == 0;
+    let known: BTreeSet<&[u8]> = one.split_inclusive(is_end).collect();
+    let common = other.split_inclusive(is_end).filter(|entry| known.contains(entry));
+    let paths = common.filter_map(|entry| entry.splitn(2, |byte| *byte == b'\t').nth(1));
+    // Git would read a written one in place of the one in its index.
+    let paths = paths.filter(|path| !path.ends_with(b".gitattributes\0"));
+    paths.flatten().copied().collect()
+}
+
+/// Fails if a file below `kept` differs from the one with its name below `written`. Blocks.
+pub(super) fn compare_kept_files(kept: &Path, written: &Path) -> Result<(), ModuleFetchError> {
+    for (name, path) in disk::sorted_entries(kept)?.into_iter().filter(|it| !it.1.is_symlink()) {
+        let other = written.join(path.file_name().unwrap_or_default());
+        if path.is_dir() {
+            compare_kept_files(&path, &other)?;
+        } else if !is_same(&path, &other).map_err(DiskError::on("read", &other))? {
+            let error = format!(
+                "the tools would get another `{name}`, because the default branch has other `.gitattributes` for it"
+            );
+            let hint = "use a newer version, or a branch or tag with `depth=1`, which mirrors cannot serve";
+            return Err(ExitCode::Verification.error(error).hint(hint).into());
+        }
+    }
+    Ok(())
+}
+
+/// Publishers often set the line ends of scripts later, which must not make older versions unusable.
+fn is_same(one: &Path, other: &Path) -> io::Result<bool> {
+    let is_configuration = one.extension().is_some_and(|it| it == "tf" || it == "tofu");
+    let bytes = |path| {
+        let bytes = BufReader::new(disk::open_file(path)?).bytes();
+        io::Result::Ok(bytes.filter(move |byte| is_configuration || !matches!(byte, Ok(b'\r'))))
+    };
+    let (mut first, mut second) = (bytes(one)?, bytes(other)?);
+    loop {
+        match (first.next().transpose()?, second.next().transpose()?) {
+            (Some(a), Some(b)) if a == b => {}
+            ends => return Ok(ends == (None, None)),
+        }
     }
 }

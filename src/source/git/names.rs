@@ -12,8 +12,8 @@
 use std::collections::BTreeMap;
 
 use super::command::{Input, Reach};
-use super::refs::{Refs, short_id};
-use super::repository::Repository;
+use super::refs::{Head, Refs, short_id};
+use super::repository::{Repository, remote_refs};
 use super::source::GitSource;
 use crate::document::CommitId;
 use crate::failure::ExitCode;
@@ -33,7 +33,7 @@ fn taken_in_place_of(name: &str) -> ModuleFetchError {
 fn ambiguous(name: &str) -> ModuleFetchError {
     let error = format!("`{name}` has more than one meaning in the repository");
     let hint =
-        "use a full commit id or `refs/tags/NAME`, or rename the branch or tag with that name";
+        "use another `ref`, or rename the branch or tag that has this name or the id of its commit";
     ExitCode::Verification.error(error).hint(hint).into()
 }
 
@@ -77,34 +77,44 @@ impl Repository {
         shadowed.map_or(Ok(()), |name| Err(taken_in_place_of(&name)))
     }
 
-    /// Fails if the tools may check out another commit than `commit` for `source`. Some of them prefer the default
-    /// branch to a tag or commit with its name, and all prefer a branch or tag if there is a `depth`.
+    /// Fails if the tools may check out another commit than `commit` for `source`.
     pub(super) async fn refuse_other_meanings(
         &self,
         source: &GitSource,
         commit: &CommitId,
     ) -> Result<(), ModuleFetchError> {
-        let Some(name) = source.reference.as_deref() else { return Ok(()) };
-        let (branch, tag) = (format!("refs/remotes/origin/{name}"), format!("refs/tags/{name}"));
+        let Some(name) = source.reference.as_deref() else {
+            return self.refuse_guessed_branch(source).await;
+        };
+        let [default, branch, tag] =
+            ["heads", "remotes/origin", "tags"].map(|kind| format!("refs/{kind}/{name}"));
+        // Newer tools pass the id to `git checkout`, which prefers the default branch to all else.
+        let like_id = format!("refs/heads/{commit}");
         let names: &[&str] = match (source.commit(), source.depth) {
             (Some(_), Some(_)) => &[&branch, &tag],
-            (_, None) if self.is_default(name) => &[name, &branch],
-            // Git prefers an id to all names, but not one at the end of a longer name.
-            (Some(_), None) if name.contains('-') => &[name],
-            // `git checkout` takes a short id for a branch if any other object has it, too.
-            (None, None)
-                if short_id(name).is_some() && self.first_ambiguous(&[name]).await?.is_some() =>
-            {
-                // Without a branch, it takes it for a file and stays at the default branch.
-                let found = self.commits_named(&[&branch]).await?;
-                return if found == [Some(commit.clone())] { Ok(()) } else { Err(ambiguous(name)) };
-            }
-            (Some(_) | None, _) => &[],
+            (None, Some(_)) => &[],
+            (Some(_) | None, None) => &[name, &default, &like_id],
         };
-        if self.commits_named(names).await?.iter().flatten().all(|it| it == commit) {
+        if self.commits_named(names).await?.iter().flatten().any(|it| it != commit) {
+            return Err(ambiguous(name));
+        }
+        // If any other object has a short id too, `git checkout` takes it for a branch or a file.
+        if short_id(name).is_some()
+            && self.first_ambiguous(&[name]).await?.is_some()
+            && self.commits_named(&[&branch]).await? != [Some(commit.clone())]
+        {
+            return Err(ambiguous(name));
+        }
+        Ok(())
+    }
+
+    /// With a `depth`, the tools have to name a branch. If the origin has no default one, they guess.
+    async fn refuse_guessed_branch(&self, source: &GitSource) -> Result<(), ModuleFetchError> {
+        if source.depth.is_none() {
             return Ok(());
         }
-        Err(ambiguous(name))
+        let origin = remote_refs(&self.workspace, source, &["--symref"], &["HEAD"]).await?;
+        if matches!(origin.head, Some(Head::Branch(_))) { Ok(()) } else { Err(ambiguous("HEAD")) }
     }
 
     /// The first of the short `ids` that several objects have.
@@ -116,7 +126,7 @@ impl Repository {
     }
 
     /// The commit that git takes each of these names for.
-    async fn commits_named(
+    pub(super) async fn commits_named(
         &self,
         names: &[&str],
     ) -> Result<Vec<Option<CommitId>>, ModuleFetchError> {

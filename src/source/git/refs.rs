@@ -405,7 +405,7 @@ fn packed<'r>(
 
 /// Parses the file `HEAD`.
 pub(super) fn head_of(text: &str) -> Option<Head> {
-    let text = text.trim_end();
+    let text = text.trim_ascii_end();
     match text.strip_prefix("ref: ") {
         Some(name) => branch_of(name),
         None => text.parse().ok().map(Head::Commit),

@@ -172,19 +172,26 @@ impl Repository {
         if let Some(commit) = source.commit() {
             return vec![commit.to_string()];
         }
-        match (&source.reference, &self.head) {
+        match &source.reference {
             // A clone with a limited depth has only this ref.
-            (Some(_), _) if source.depth.is_some() => vec!["HEAD".to_owned()],
-            (Some(name), _) if self.is_default(name) => vec![branch(name)],
-            (Some(name), _) => vec![name.clone(), branch(name)],
-            (None, Some(Head::Branch(name))) => vec![branch(name)],
-            (None, Some(Head::Commit(commit))) => vec![commit.to_string()],
-            (None, None) => vec!["HEAD".to_owned()],
+            Some(_) if source.depth.is_some() => vec!["HEAD".to_owned()],
+            Some(name) if self.head == Some(Head::Branch(name.clone())) => vec![branch(name)],
+            Some(name) => vec![name.clone(), branch(name)],
+            None => vec![self.name_of_head()],
         }
     }
 
-    pub(super) fn is_default(&self, branch: &str) -> bool {
-        matches!(&self.head, Some(Head::Branch(name)) if name == branch)
+    /// The commit of the default branch.
+    pub(super) async fn head_commit(&self) -> Result<Option<CommitId>, ModuleFetchError> {
+        Ok(self.commits_named(&[&self.name_of_head()]).await?.pop().flatten())
+    }
+
+    fn name_of_head(&self) -> String {
+        match &self.head {
+            Some(Head::Branch(name)) => format!("refs/remotes/origin/{name}"),
+            Some(Head::Commit(commit)) => commit.to_string(),
+            None => "HEAD".to_owned(),
+        }
     }
 
     /// Fetches `refspecs`. They are passed on standard input, since there may be too many for
