@@ -50,7 +50,9 @@ impl ProcessTree {
 
 impl Drop for ProcessTree {
     fn drop(&mut self) {
-        if let (Some(running), Some(group)) = (running().as_mut(), self.group) {
+        // Held to the end, so that the program does not exit between stopping and killing.
+        let mut running = running();
+        if let (Some(running), Some(group)) = (running.as_mut(), self.group) {
             running.remove(&group);
         }
         // A process that has ended has no id. Anything it left running was meant to stay, such as a

@@ -20,6 +20,9 @@ pub(super) const WIND_DOWN: Duration = Duration::from_secs(2);
 const PATIENCE: Duration = Duration::from_secs(3);
 const LAST_WORDS: Duration = Duration::from_millis(500);
 
+/// `timeout` sends its signal twice. Within this time, both count as one.
+const ECHO: Duration = Duration::from_millis(50);
+
 /// Resolves when the program is interrupted.
 pub(super) struct Interruption(oneshot::Receiver<()>);
 
@@ -40,6 +43,7 @@ impl Interruption {
                 restore_terminal();
                 // The program may have ended in the meantime.
                 let _ended = sender.send(());
+                tokio::time::sleep(ECHO).await;
                 tokio::select! {
                     () = signal() => {}
                     () = tokio::time::sleep(PATIENCE) => say(last_words),
