@@ -238,7 +238,10 @@ pub(super) fn is_anothers(metadata: &std::fs::Metadata) -> bool {
 fn is_same_id(one: u32, other: u32) -> bool {
     static UNMAPPED: std::sync::LazyLock<Option<u32>> = std::sync::LazyLock::new(|| {
         let read = |path| std::fs::read_to_string(path).ok();
-        unmapped_id(&read("/proc/self/uid_map")?, read("/proc/sys/kernel/overflowuid").as_deref())
+        // A sandbox may hide the map.
+        let map =
+            cfg!(target_os = "linux").then(|| read("/proc/self/uid_map").unwrap_or_default())?;
+        unmapped_id(&map, read("/proc/sys/kernel/overflowuid").as_deref())
     });
     one == other && *UNMAPPED != Some(one)
 }
