@@ -421,7 +421,13 @@ fn default_branch_gets_no_malformed_tree_from_a_disk() {
     let blob = output(&["rev-parse", "main:main.tf"]);
     let id = (0..20).map(|at| u8::from_str_radix(&blob[2 * at..][..2], 16).unwrap());
     let id: Vec<u8> = id.collect();
-    for (entry, code) in [("100644 a/b", 10), ("160000 .gitattributes", 10), ("100644 a", 0)] {
+    for (entry, code) in [
+        ("100644 a/b", 10),
+        ("100644 Main.tf", 10),
+        ("100644 MAIN.TF.", 10),
+        ("160000 .gitattributes", 10),
+        ("100644 a", 0),
+    ] {
         let tree = [entry.as_bytes(), b"\0", &id, b"100644 main.tf\0", &id].concat();
         fs::write(dir.join(".git/tree"), tree).unwrap();
         let tree = output(&["hash-object", "-w", "--literally", "-ttree", ".git/tree"]);

@@ -266,7 +266,8 @@ fn a_file_is_not_rewritten_in_another_way_than_for_the_tools() {
         git(&repository.work, &["commit", "--quiet", "-m", "x"]);
         let outcome = install("ref=v1").expect_code(if refused.is_some() { 10 } else { 0 });
         let is_named = |name| outcome.stderr.contains(&format!("would get another `{name}`"));
-        assert!(refused.is_none_or(is_named), "{outcome}");
+        let is_warned = outcome.stderr.contains("gives `run.bat` other line ends");
+        assert!(refused.map_or(is_warned, is_named), "{outcome}");
     }
     install("ref=v1&depth=1").expect_code(0);
 }
@@ -603,6 +604,22 @@ fn a_repository_gives_git_lfs_only_a_server_which_gets_no_login_for_any_host() {
             ["hunter2", "o.example", "evil"].map(|it| seen.contains(it)),
             [has_login, !has_login, false]
         );
+    }
+}
+
+#[test]
+fn a_repository_cannot_have_the_tools_skip_large_files() {
+    let scene = ModuleScene::new();
+    let filter = "[filter \"lfs\"]\nsmudge = \"mkdir -p .git/lfs; cat\"\n";
+    fs::write(scene.scene.cx.home().join(".gitconfig"), filter).unwrap();
+    let repository = scene.repository("net");
+    repository.commit([("main.tf", "")], "small");
+    repository.commit([("big", "x"), (".gitattributes", "big filter=lfs\n")], "v1");
+    repository.commit([(".lfsconfig", "[lfs]\nfetchExclude = big\n")], "v2");
+    for (tag, code) in [("small", 0), ("v1", 10), ("v2", 10)] {
+        scene.root(tag, [("x", &repository.source(&format!("?ref={tag}")))]);
+        let outcome = scene.install(tag, []).expect_code(code);
+        assert_eq!(outcome.stderr.contains("`lfs.fetchexclude`"), code != 0, "{outcome}");
     }
 }
 

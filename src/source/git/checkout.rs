@@ -29,6 +29,7 @@ use crate::disk::{self, DiskError, RootedPath, SafePath, on_blocking_pool};
 use crate::document::CommitId;
 use crate::failure::ExitCode;
 use crate::package::{ModuleLimits, are_within};
+use crate::secret::masked_url;
 use crate::source::ModuleFetchError;
 
 /// The maximum nesting depth of submodules.
@@ -122,10 +123,12 @@ impl Checkout {
         self.write(&repository.workspace, &dir, &arguments, Input::Nothing).await?;
         // Otherwise the tools do not check the default branch out first.
         if part.source.reference.is_some() && part.source.depth.is_none() && !part.is_submodule() {
-            self.compare_with_default_branch(&repository, commit).await?;
+            self.compare_with_default_branch(&repository, &part.source, commit).await?;
         }
         if repository.workspace.lfs.is_none() {
             warn_of_pointers(&part.source, &dir);
+        } else if repository.workspace.repository().join(FETCHED_BY_FILTER).exists() {
+            repository.refuse_skipped_files(commit).await?;
         }
         if has_names && !submodules.is_empty() {
             let urls = repository.submodule_urls(commit).await?;
@@ -143,6 +146,7 @@ impl Checkout {
     async fn compare_with_default_branch(
         &self,
         repository: &Repository,
+        source: &GitSource,
         commit: &CommitId,
     ) -> Result<(), ModuleFetchError> {
         let Some(paths) = repository.stage_kept_files(commit).await? else {
@@ -152,7 +156,13 @@ impl Checkout {
         disk::create_dir_all(&kept)?;
         let arguments = ["checkout-index", "--stdin", "-z"];
         self.write(&repository.workspace, &kept, &arguments, Input::Bytes(paths)).await?;
-        on_blocking_pool(move || compare_kept_files(&kept, &written)).await
+        if let Some(name) = on_blocking_pool(move || compare_kept_files(&kept, &written)).await? {
+            let url = masked_url(&source.url);
+            log::warn!(
+                "the default branch of `{url}` gives `{name}` other line ends; run `provender install` before `init`, or `verify` will report the module"
+            );
+        }
+        Ok(())
     }
 
     /// Lets git write files to `dir`, and stops it if there are too many.

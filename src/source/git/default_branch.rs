@@ -9,13 +9,16 @@
 //! - *A malformed tree*: refused.
 //! - *An `ident` or `working-tree-encoding` that is added, removed or applied to other files*: where `.gitattributes` files
 //!   have one, they must not change.
+//! - *`Main.tf` beside `main.tf`*, so that git deletes both where case is ignored: refused.
 //! - *A `.gitattributes` that is listed as a submodule*, which git reads all the same: refused.
 //! - *Such a branch in the mirror itself, where the origin has no default branch*: `--check` fails.
 //! - *A file with the name of an ambiguous commit id*: refused, see `names`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufReader, Read as _};
 use std::path::Path;
+
+use unicode_normalization::UnicodeNormalization as _;
 
 use super::command::{Input, Reach};
 use super::names::refused;
@@ -76,9 +79,21 @@ impl Repository {
         let empty = self.output(&["mktree"]).await?;
         for (before, after) in heads {
             let before = before.map_or_else(|| empty.clone(), |it| it.to_string());
+            self.refuse_new_twins(&before, &after.to_string()).await?;
             self.refuse_new_rewriting(&empty, &before, &after.to_string()).await?;
         }
         Ok(())
+    }
+
+    async fn refuse_new_twins(&self, before: &str, after: &str) -> Result<(), ModuleFetchError> {
+        let paths =
+            async |commit| self.output(&["ls-tree", "-r", "-t", "-z", "--name-only", commit]).await;
+        let (before, after) = (paths(before).await?, paths(after).await?);
+        twins(&after).difference(&twins(&before)).next().map_or(Ok(()), |path| {
+            Err(refused(format!(
+                "the default branch has another spelling of `{path}`, which can delete that file from other versions"
+            )))
+        })
     }
 
     async fn refuse_new_rewriting(
@@ -119,6 +134,16 @@ impl Repository {
     }
 }
 
+/// The paths in a list with NUL bytes that some file systems take for another one in it.
+fn twins(paths: &str) -> BTreeSet<&str> {
+    let mut spellings: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    for path in paths.split('\0') {
+        let folded = path.trim_end_matches(['.', ' ']).to_uppercase().to_lowercase();
+        spellings.entry(folded.nfd().collect()).or_default().push(path);
+    }
+    spellings.into_values().filter(|paths| paths.len() > 1).flatten().collect()
+}
+
 /// The paths of the entries that are in both outputs of `git ls-tree -z`, each followed by a NUL byte.
 fn common_paths(one: &[u8], other: &[u8]) -> Vec<u8> {
     let is_end = |byte: &u8| *byte == 0;
@@ -130,29 +155,45 @@ fn common_paths(one: &[u8], other: &[u8]) -> Vec<u8> {
     paths.flatten().copied().collect()
 }
 
-/// Fails if a file below `kept` differs from the one with its name below `written`. Blocks.
-pub(super) fn compare_kept_files(kept: &Path, written: &Path) -> Result<(), ModuleFetchError> {
+/// Fails if a file below `kept` differs from the one with its name below `written`. Returns the name of a file that
+/// differs only in its line ends, which publishers often set later for scripts. Blocks.
+pub(super) fn compare_kept_files(
+    kept: &Path,
+    written: &Path,
+) -> Result<Option<String>, ModuleFetchError> {
+    let mut converted = None;
     for (name, path) in disk::sorted_entries(kept)?.into_iter().filter(|it| !it.1.is_symlink()) {
         let other = written.join(path.file_name().unwrap_or_default());
+        let is_same =
+            |ignored| is_same(&path, &other, ignored).map_err(DiskError::on("read", &other));
+        let is_configuration = path.extension().is_some_and(|it| it == "tf" || it == "tofu");
         if path.is_dir() {
-            compare_kept_files(&path, &other)?;
-        } else if !is_same(&path, &other).map_err(DiskError::on("read", &other))? {
-            let error = format!(
-                "the tools would get another `{name}`, because the default branch has other `.gitattributes` for it"
-            );
-            let hint = "use a newer version, or a branch or tag with `depth=1`, which mirrors cannot serve";
-            return Err(ExitCode::Verification.error(error).hint(hint).into());
+            converted = converted.or(compare_kept_files(&path, &other)?);
+        } else if !is_same(None)? {
+            if is_configuration || !is_same(Some(b'\r'))? {
+                return Err(other_file(&name));
+            }
+            converted.get_or_insert(name);
         }
     }
-    Ok(())
+    Ok(converted)
 }
 
-/// Publishers often set the line ends of scripts later, which must not make older versions unusable.
-fn is_same(one: &Path, other: &Path) -> io::Result<bool> {
-    let is_configuration = one.extension().is_some_and(|it| it == "tf" || it == "tofu");
+fn other_file(name: &str) -> ModuleFetchError {
+    let error = format!(
+        "the tools would get another `{name}`, because the default branch has other `.gitattributes` for it"
+    );
+    let hint = "use a newer version, or a branch or tag with `depth=1`, which mirrors cannot serve";
+    ExitCode::Verification.error(error).hint(hint).into()
+}
+
+/// Whether two files have the same bytes, except for the `ignored` one.
+fn is_same(one: &Path, other: &Path, ignored: Option<u8>) -> io::Result<bool> {
     let bytes = |path| {
         let bytes = BufReader::new(disk::open_file(path)?).bytes();
-        io::Result::Ok(bytes.filter(move |byte| is_configuration || !matches!(byte, Ok(b'\r'))))
+        io::Result::Ok(
+            bytes.filter(move |byte| !matches!(byte, Ok(byte) if Some(*byte) == ignored)),
+        )
     };
     let (mut first, mut second) = (bytes(one)?, bytes(other)?);
     loop {

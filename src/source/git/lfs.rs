@@ -5,6 +5,7 @@
 //!   `.lfsconfig` has nothing but the address of a web server.
 //! - *A server that wants the user's logins*: git-lfs follows it to any address, with any login. So it runs
 //!   without the user's settings, unless the user has named or allowed its server.
+//! - *Settings that make the tools skip a file which a check has read*: the module is refused.
 //! - *Private files for a mirror*: `mirror` never runs git-lfs.
 
 use std::path::Path;
@@ -13,6 +14,7 @@ use url::Url;
 
 use super::command::{GitProgram, Input, Reach, Workspace};
 use super::git_access::{is_web, quoted};
+use super::repository::Repository;
 use super::source::GitSource;
 use super::user_settings::UserSettings;
 use crate::disk::Boundary;
@@ -96,6 +98,33 @@ impl GitProgram {
             self.prepare(workspace, &self.as_guest(source.clone()).await?).await?;
         }
         workspace.lfs = Some(Lfs { settings: filters, withheld_from });
+        Ok(())
+    }
+}
+
+impl Repository {
+    /// Fails if the tools may not download the large files that were downloaded for `commit`. They obey its
+    /// `.lfsconfig`, and that of the default branch.
+    pub(super) async fn refuse_skipped_files(
+        &self,
+        commit: &CommitId,
+    ) -> Result<(), ModuleFetchError> {
+        for commit in self.head_commit().await?.iter().chain([commit]) {
+            let list =
+                ["config", &format!("--blob={commit}:.lfsconfig"), "--no-includes", "--list"];
+            // Git fails if there is no such file.
+            let listed = self.workspace.git(Reach::Local, &list, Input::Nothing).await;
+            // Git-lfs also finds settings in the lines of a value.
+            let listed = String::from_utf8_lossy(&listed.unwrap_or_default()).to_lowercase();
+            if let Some(setting) = ALL_FILES.iter().find(|it| listed.contains(*it)) {
+                let setting = setting.trim_end_matches('=');
+                let error =
+                    format!("`.lfsconfig` has `{setting}`, so the tools would skip large files");
+                let hint =
+                    "if this is your module, remove that setting, also from the default branch";
+                return Err(ExitCode::Verification.error(error).hint(hint).into());
+            }
+        }
         Ok(())
     }
 }
