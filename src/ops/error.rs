@@ -536,7 +536,7 @@ impl Failure for OpError {
                 ExitCode::Local.hint("choose another directory with `--dir DIR`, or empty this one")
             }
             Self::NoConfiguration { .. } => ExitCode::Local
-                .hint("use `--recursive` for all root modules below, or `--chdir DIR` to choose one; `provender install ADDRESS --dir DIR` and `provender mirror ADDRESS` need none"),
+                .hint("use `--recursive` for all root modules in `--chdir DIR` and below, or name a single one; `provender install ADDRESS --dir DIR` and `provender mirror ADDRESS` need none"),
             Self::SharedModules { .. } => ExitCode::Local.hint(
                 "set `TF_DATA_DIR` to a relative path, so that each root module has its own directory",
             ),

@@ -175,7 +175,7 @@ fn directory_without_configuration_is_refused() {
 --- stderr
 error: `[TEMP]/place` contains no configuration files
 
-hint: use `--recursive` for all root modules below, or `--chdir DIR` to choose one; `provender install ADDRESS --dir DIR` and `provender mirror ADDRESS` need none
+hint: use `--recursive` for all root modules in `--chdir DIR` and below, or name a single one; `provender install ADDRESS --dir DIR` and `provender mirror ADDRESS` need none
 ",
     );
 }
