@@ -55,11 +55,11 @@ impl Failure for ModuleArchiveError {
             Self::TooSlow => ExitCode::Verification.hint(
                 "find out which module is so slow; if all are needed, name fewer root modules at once",
             ),
+            Self::Ambiguous => ExitCode::Verification.hint("if this is your module, pack it again with `tar` or `git archive`"),
             Self::Empty
             | Self::Name { .. }
             | Self::Special { .. }
             | Self::Extension
-            | Self::Ambiguous
             | Self::TooLarge { .. }
             | Self::TooManyEntries { .. } => ExitCode::Verification.into(),
         }
