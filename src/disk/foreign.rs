@@ -4,7 +4,7 @@
 //! Attacks and answers:
 //! - *Exchanging a directory above it, or a link that leads to it*: [`refuse_foreign_way`].
 //! - *Changing a file in it, also through a link*: [`refuse_foreign_below`].
-//! - *A user namespace, which shows all outside users with the id of this one*: nothing counts as its own.
+//! - *A user namespace, in which all outside users have this user's id*: all files with that id are foreign.
 //! - *A link to a private file of this user, to read its copy*: [`resolve_source`].
 
 use std::fs::Metadata;

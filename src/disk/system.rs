@@ -722,7 +722,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn one_id_means_nobody_in_particular_in_a_user_namespace() {
+    fn only_a_user_namespace_has_an_id_for_unmapped_users() {
         assert_eq!(unmapped_id("   0   0 4294967295\n", Some("65534\n")), None);
         assert_eq!(unmapped_id("0 1000 1\n", Some("7\n")), Some(7));
         assert_eq!(unmapped_id("65534 1000 1\n", None), Some(65534));
