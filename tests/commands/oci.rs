@@ -237,7 +237,7 @@ fn password_that_the_token_server_got_is_masked_in_errors_of_the_registry() {
 
 #[test]
 fn broken_upload_goes_on_where_it_ended() {
-    let net = ProviderSpec::new("acme/net").version("1.0.0").payload_size(40 << 20);
+    let net = ProviderSpec::new("acme/net").version("1.0.0").payload_size(18 << 20);
     let (scene, oci) = (Scene::of([net]), TestOci::start(OciAuth::None));
     let url = oci.url("m");
     oci.break_upload();
