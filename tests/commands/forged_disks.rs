@@ -457,6 +457,53 @@ fn check_fails_if_only_the_mirror_has_a_commit_that_hides_a_branch() {
     assert!(outcome.stderr.contains(&format!("`{name}`")), "{outcome}");
 }
 
+/// Whether a client's clone of the mirrored `vpc` has the commit.
+fn clients_get(scene: &Scene, mirror: &str, commit: &str) -> bool {
+    let (dir, clone) = (scene.cx.work(), tempfile::tempdir().unwrap());
+    let url = format!("file://{}/{mirror}/git/git.example.test/vpc.git", dir.display());
+    git(clone.path(), &["clone", "--quiet", &url, "."]);
+    super::module_scene::git(clone.path(), &["rev-list", "--all"]).contains(commit)
+}
+
+#[test]
+fn clients_get_the_commits_from_before_and_after_a_branch_was_reset() {
+    let scene = mirror_modules::scene();
+    let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+    let dir = scene.cx.path("vpc");
+    scene.cx.write("root/main.tf", call("vpc", &source));
+    let commits = ["# old\n", "# new\n"].map(|text| {
+        git(&dir, &["reset", "--quiet", "--hard", "v1"]);
+        fs::write(dir.join("main.tf"), text).unwrap();
+        commit(&dir);
+        scene.run(["mirror", "--to", "disk", "--root", "root"]).expect_code(0);
+        bring(&scene, &[]).expect_code(0);
+        super::module_scene::git(&dir, &["rev-parse", "main"])
+    });
+    scene.cx.run(["--offline", "mirror", "--from", "disk", "--to", "next"]).expect_code(0);
+    for mirror in ["disk", "far", "next"] {
+        assert!(commits.iter().all(|it| clients_get(&scene, mirror, it.trim())), "{mirror}");
+        scene.run(["verify", "--mirror", mirror]).expect_code(0);
+    }
+}
+
+#[test]
+fn check_confirms_a_short_id_only_if_the_origin_has_its_commit() {
+    let scene = mirror_modules::scene();
+    let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+    let dir = scene.cx.path("vpc");
+    let [_, evil] = with_evil_commit(&dir);
+    let check = |id: &str| {
+        scene.cx.write("root/main.tf", call("vpc", &format!("{source}?ref={id}")));
+        scene.run(["mirror", "--check", "--to", "far", "--root", "root"])
+    };
+    git(&dir, &["branch", "docs", &evil]);
+    check(&evil[..7]).expect_code(0);
+    git(&dir, &["branch", "-D", "docs"]);
+    let outcome = check(&evil[..7]).expect_code(12);
+    assert!(outcome.stderr.contains(&format!("`{}`", &evil[..7])), "{outcome}");
+    check(&evil).expect_code(0);
+}
+
 #[test]
 fn check_fails_if_a_tag_differs_from_that_on_the_disk() {
     let scene = mirror_modules::scene();

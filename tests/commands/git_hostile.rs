@@ -7,7 +7,9 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use super::forged_disks::only;
 use super::module_scene::{ModuleScene, Repository, git};
+use crate::support::reply::hex;
 use crate::support::{Fault, Outcome, Reply, tree};
 
 /// The mark of a command that ran.
@@ -410,7 +412,7 @@ fn a_silent_git_server_is_given_up_and_no_helper_lives_on() {
     let running = scene.scene.cx.spawn(arguments);
     connected(&listener, || ());
     let outcome = running.wait().expect_code(13);
-    let words = "stopped `git clone`: the server sent nothing for 1 seconds";
+    let words = "stopped `git clone`: the server sent nothing for 1 second";
     assert!(outcome.stderr.contains(words), "{outcome}");
 }
 
@@ -677,4 +679,47 @@ fn the_list_of_submodules_includes_no_file_of_this_machine() {
     repository.commit([("main.tf", ""), (".gitmodules", "[include]\npath = ~/private\n")], "v1");
     scene.root("a", [("x", &repository.url)]);
     scene.install("a", []).expect_code(0);
+}
+
+/// Changes the text `bdb` in the repository on the server, and keeps its old id in the index of the pack.
+fn forge_pack(repository: &Repository) {
+    use sha1::{Digest as _, Sha1};
+
+    git(
+        &repository.bare,
+        &["-c", "pack.compression=0", "repack", "-adFq", "--no-write-bitmap-index"],
+    );
+    let dir = repository.bare.join("objects/pack");
+    let [mut pack, mut index] = [".pack", ".idx"].map(|it| fs::read(only(&dir, it)).unwrap());
+    let at = pack.windows(6).position(|it| it == b"# bdb\n").unwrap();
+    // The same checksum for zlib.
+    pack[at..at + 5].copy_from_slice(b"# cbc");
+    pack.truncate(pack.len() - 20);
+    index.truncate(index.len() - 40);
+    let id = Sha1::digest(&pack);
+    pack.extend(id);
+    index.extend(id);
+    index.extend(Sha1::digest(&index));
+    let name = dir.join(format!("pack-{}", hex(&id)));
+    fs::remove_dir_all(&dir).unwrap();
+    fs::create_dir(&dir).unwrap();
+    fs::write(name.with_extension("pack"), pack).unwrap();
+    fs::write(name.with_extension("idx"), index).unwrap();
+    git(&repository.bare, &["update-server-info"]);
+}
+
+#[test]
+fn index_of_a_server_gives_a_commit_no_other_files() {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    repository.commit([("main.tf", "")], "v1");
+    scene.root("a", [("m", &repository.source("?ref=v1"))]);
+    mirror(&scene, &[]).expect_code(0);
+    let commit = repository.commit([("main.tf", "# bdb\n")], "v2");
+    forge_pack(&repository);
+    scene.root("a", [("m", &repository.source(&format!("?ref={commit}")))]);
+    // A clone, and a fetch. Newer versions of git fail by themselves.
+    for outcome in [scene.install("a", []), mirror(&scene, &[])] {
+        assert!(matches!(outcome.code, 10 | 13), "{outcome}");
+    }
 }

@@ -752,3 +752,16 @@ fn check_notices_a_tag_that_hides_what_a_ref_means_at_the_origin() {
     git(&dir, &["tag", "--delete", "origin/main"]);
     scene.mirror(["--root", "root", "--check"]).expect_code(10);
 }
+
+#[test]
+fn all_names_of_the_default_branch_work_in_later_runs() {
+    let scene = scene();
+    let source = repository(&scene, "vpc", &[("main.tf", "")]);
+    let names = ["main", "HEAD", "heads/main", "refs/heads/main", "origin/main", "origin/HEAD"];
+    let calls = names.iter().enumerate();
+    let calls = calls.map(|(i, name)| call(&format!("m{i}"), &format!("{source}?ref={name}")));
+    scene.cx.write("root/main.tf", calls.collect::<String>());
+    for _ in 0..2 {
+        scene.mirror(["--root", "root"]).expect_code(0);
+    }
+}

@@ -78,7 +78,7 @@ impl ModuleScene {
 /// A repository and its copy on the web server.
 pub(super) struct Repository {
     pub(super) work: PathBuf,
-    bare: PathBuf,
+    pub(super) bare: PathBuf,
     /// The source of modules in it, without query.
     pub(super) url: String,
 }

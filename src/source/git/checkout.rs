@@ -351,7 +351,7 @@ mod tests {
         };
         let commit = "commit refs/heads/main\ncommitter t <t@example.test> 0 +0000\ndata 0\n";
         let files = file(".gitattributes", attributes) + &file("main.tf", text);
-        let import = Input::Text(format!("{commit}{files}"));
+        let import = Input::of(format!("{commit}{files}"));
         git(&["fast-import", "--quiet"], import).await;
         let commit = git(&["rev-parse", "refs/heads/main"], Input::Nothing).await;
         let commit = commit.trim().parse().unwrap();

@@ -183,9 +183,14 @@ struct ServerAccess {
 #[derive(Debug)]
 pub(super) enum Input {
     Nothing,
-    Text(String),
     Bytes(Vec<u8>),
     File(File),
+}
+
+impl Input {
+    pub(super) fn of(text: String) -> Self {
+        Self::Bytes(text.into_bytes())
+    }
 }
 
 /// Whether git talks to a server, which may stop responding.
@@ -463,7 +468,6 @@ impl Workspace {
         let step = subcommand(command);
         let (stdin, text) = match input {
             Input::Nothing => (Stdio::null(), None),
-            Input::Text(text) => (Stdio::piped(), Some(text.into_bytes())),
             Input::Bytes(bytes) => (Stdio::piped(), Some(bytes)),
             Input::File(file) => (file.into(), None),
         };
@@ -538,8 +542,9 @@ impl Workspace {
             }
             if reach == Reach::Remote && heard.last().elapsed() >= self.silence {
                 let seconds = self.silence.as_secs();
+                let unit = if seconds == 1 { "second" } else { "seconds" };
                 let error =
-                    format!("stopped `git {step}`: the server sent nothing for {seconds} seconds");
+                    format!("stopped `git {step}`: the server sent nothing for {seconds} {unit}");
                 return ExitCode::Remote.error(error).hint(STALL_HINT).into();
             }
             tokio::time::sleep(LOOK_AGAIN.min(self.silence)).await;

@@ -128,8 +128,7 @@ impl Repository {
     }
 
     async fn output(&self, arguments: &[&str]) -> Result<String, ModuleFetchError> {
-        let output =
-            self.workspace.git(Reach::Local, arguments, Input::Text(String::new())).await?;
+        let output = self.workspace.git(Reach::Local, arguments, Input::Nothing).await?;
         Ok(String::from_utf8_lossy(&output).trim().to_owned())
     }
 }

@@ -2,7 +2,8 @@
 //! gets.
 //!
 //! The new state is created in a private repository, so that a caller can refuse it before any of
-//! it is served. Tags that moved at the origin keep their old commits.
+//! it is served. Tags that moved at the origin keep their old commits. Clients may have pinned any commit,
+//! so one that a branch no longer leads to gets a tag.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -74,6 +75,8 @@ pub struct RepositoryUpdate {
     /// Other names that differ at the origin, see [`ModuleFetchError::ConflictingName`].
     pub conflicts: Vec<String>,
     refs: Refs,
+    /// The commits that the origin has offered, if the mirror may have refused their names.
+    offered: BTreeSet<CommitId>,
     /// What the mirror had; `None` if it had no such repository.
     before: Option<Refs>,
     /// The names there that git already took for something else.
@@ -163,6 +166,7 @@ impl GitProgram {
                     moved_tags: Vec::new(),
                     conflicts: Vec::new(),
                     refs: present.refs,
+                    offered: BTreeSet::new(),
                     before: refs,
                     shadowed: Shadowed::new(),
                     old,
@@ -226,6 +230,7 @@ impl GitProgram {
             moved_tags: Vec::new(),
             conflicts: Vec::new(),
             refs,
+            offered: BTreeSet::new(),
             before: before.cloned(),
             shadowed: Shadowed::new(),
             old,
@@ -266,6 +271,7 @@ impl GitProgram {
             moved_tags,
             conflicts,
             refs: present.refs,
+            offered: BTreeSet::new(),
             before: Some(before),
             shadowed,
             old,
@@ -308,14 +314,17 @@ impl Present {
             let unknown = self.refs.unknown_to(&origin);
             let (at_origin, mut planted) = repository.without(&unknown, source).await?;
             planted.append(&mut repository.short_ids_of_others(&unknown).await?);
-            for (name, other) in repository.shadowed(&self.refs).await? {
-                if !repository.is_in_history(&other, &origin).await? {
-                    planted.push(name);
-                }
-            }
+            let shadowed = repository.shadowed(&self.refs).await?;
+            let commits = shadowed.values().cloned().chain([commit.clone()]);
+            let foreign = repository.outside_of(&origin, commits).await?;
+            planted
+                .extend(shadowed.into_iter().filter(|it| foreign.contains(&it.1)).map(|it| it.0));
+            // A full id needs no confirmation.
+            let at_origin =
+                at_origin.filter(|it| source.commit().is_some() || !foreign.contains(it));
             if let (Some(name), Requests::Confirming) = (&source.reference, requests)
-                && (at_origin.ok_or_else(|| no_such_ref(source))? != commit
-                    || planted.iter().any(|name| source.may_name(name)))
+                && (planted.iter().any(|name| source.may_name(name))
+                    || at_origin.ok_or_else(|| no_such_ref(source))? != commit)
             {
                 return Err(ModuleFetchError::ConflictingName { name: name.clone() });
             }
@@ -344,6 +353,7 @@ impl RepositoryUpdate {
             return Ok(Vec::new());
         };
         let offered = self.refs.clone();
+        self.offered = offered.tips();
         let mut refused = self.refs.remove_ambiguous(&known);
         for name in self.repository.short_ids_of_others(&self.refs.unknown_to(&known)).await? {
             self.refs.remove(&name);
@@ -386,13 +396,17 @@ impl RepositoryUpdate {
         &self,
         served: &ServedRepository,
     ) -> Result<Publication, ModuleFetchError> {
-        if self.state == MirrorState::Current {
+        let repository = &self.repository;
+        let promised = self.before.iter().flat_map(Refs::tips).chain(self.offered.clone());
+        let promised: Vec<_> = promised.chain([self.commit.clone()]).collect();
+        let unnamed = repository.outside_of(&self.refs, promised).await?;
+        if self.state == MirrorState::Current && unnamed.is_empty() {
             return Ok(Publication::Complete);
         }
         if served.refs_now().await? != self.before {
             return Ok(Publication::Outdated);
         }
-        let (repository, refs) = (&self.repository, &self.refs);
+        let refs = &self.refs.clone().with_tags_for(unnamed);
         let is_whole = served.write(repository, refs, self.before.as_ref(), &self.old).await?;
         if self.state == MirrorState::Lost {
             served.remove_strays(repository, refs, &self.old).await?;

@@ -7,9 +7,10 @@
 //! - *A second commit with the same short id, and a branch or file with that name*: the branch is left out,
 //!   and the file is refused.
 //! - *A name that some versions of the tools take for another commit than this program*: the source is refused.
+//! - *A commit that loses its last name, so that clients get another one for its short id*: it gets a tag.
 //! - *Such names and commits in the mirror itself*: `--check` reports those that the origin does not have.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::command::{Input, Reach};
 use super::refs::{Head, Refs, short_id};
@@ -20,7 +21,7 @@ use crate::failure::ExitCode;
 use crate::source::ModuleFetchError;
 
 /// Other names of the default branch in a clone.
-const DEFAULT_BRANCH: [&str; 2] = ["origin", "origin/HEAD"];
+pub(super) const DEFAULT_BRANCH: [&str; 2] = ["origin", "origin/HEAD"];
 
 /// Branches and tags whose names git takes for another commit than their own, with that commit. It prefers the
 /// tag `v1` to the tag `tags/v1`, and a commit `2024…` to the branches `2024` and `fix-g2024`.
@@ -119,7 +120,7 @@ impl Repository {
 
     /// The first of the short `ids` that several objects have.
     async fn first_ambiguous(&self, ids: &[&str]) -> Result<Option<String>, ModuleFetchError> {
-        let input = Input::Text(ids.iter().flat_map(|id| [id, "\n"]).collect());
+        let input = Input::of(ids.iter().flat_map(|id| [id, "\n"]).collect());
         let found = self.workspace.git(Reach::Local, &["cat-file", "--batch-check"], input).await?;
         let found = String::from_utf8_lossy(&found);
         Ok(found.lines().find_map(|line| line.strip_suffix(" ambiguous")).map(str::to_owned))
@@ -133,7 +134,7 @@ impl Repository {
         if names.is_empty() {
             return Ok(Vec::new());
         }
-        let input = Input::Text(names.iter().flat_map(|name| [name, "^{commit}\n"]).collect());
+        let input = Input::of(names.iter().flat_map(|name| [name, "^{commit}\n"]).collect());
         let arguments = ["cat-file", "--batch-check=%(objectname)"];
         let found = self.workspace.git(Reach::Local, &arguments, input).await?;
         Ok(String::from_utf8_lossy(&found).lines().map(|line| line.parse().ok()).collect())
@@ -178,18 +179,24 @@ impl Repository {
         Ok(found.into_iter().flatten().collect())
     }
 
-    /// Whether the commit is in the history of the branches and tags in `refs`.
-    pub(super) async fn is_in_history(
+    /// Those of the `commits` that exist, but that a clone with these `refs` would not get.
+    pub(super) async fn outside_of(
         &self,
-        commit: &CommitId,
         refs: &Refs,
-    ) -> Result<bool, ModuleFetchError> {
-        let others = refs.commits_by_name().map(|(_, it)| format!("^{it}\n"));
-        let lines = [format!("{commit}\n")].into_iter().chain(others);
-        let arguments = ["rev-list", "--max-count=1", "--ignore-missing", "--stdin"];
-        let new =
-            self.workspace.git(Reach::Local, &arguments, Input::Text(lines.collect())).await?;
-        Ok(new.is_empty())
+        commits: impl IntoIterator<Item = CommitId>,
+    ) -> Result<BTreeSet<CommitId>, ModuleFetchError> {
+        let tips = refs.tips();
+        let commits: BTreeSet<_> = commits.into_iter().filter(|it| !tips.contains(it)).collect();
+        if commits.is_empty() {
+            return Ok(commits);
+        }
+        let wanted = commits.iter().map(|it| format!("{it}\n"));
+        let lines: String = wanted.chain(tips.iter().map(|it| format!("^{it}\n"))).collect();
+        let arguments = ["rev-list", "--ignore-missing", "--stdin"];
+        let outside = self.workspace.git(Reach::Local, &arguments, Input::of(lines));
+        let outside = String::from_utf8_lossy(&outside.await?).into_owned();
+        let outside = outside.lines().filter_map(|line| line.parse().ok());
+        Ok(outside.filter(|it| commits.contains(it)).collect())
     }
 
     /// The commit of `source` if these `refs` did not exist, and the tags among them whose names would then mean
@@ -222,7 +229,7 @@ impl Repository {
         if lines.is_empty() {
             return Ok(());
         }
-        let input = Input::Text(lines.concat());
+        let input = Input::of(lines.concat());
         self.workspace.git(Reach::Local, &["update-ref", "--stdin"], input).await.map(drop)
     }
 }

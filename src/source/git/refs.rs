@@ -14,6 +14,8 @@ const BRANCHES: &str = "refs/heads/";
 const TAGS: &str = "refs/tags/";
 /// Where a clone keeps the branches of its origin.
 const BRANCHES_OF_CLONE: &str = "refs/remotes/origin/";
+/// A mirror adds a tag with this prefix and its id for a commit that would otherwise have no name.
+const KEPT: &str = "provender-kept-";
 /// The suffix of a tag's name on the line with the tag's target.
 const PEELED: &str = "^{}";
 
@@ -76,7 +78,9 @@ impl Refs {
             name.strip_suffix(PEELED).and_then(|name| self.named.get_mut(name))
         {
             target.peeled = Some(object);
-        } else if (name.starts_with(BRANCHES) || name.starts_with(TAGS)) && is_name(name) {
+        } else if let Some(short) = short_name(name).filter(|_| is_name(name))
+            && (!short.starts_with(KEPT) || name == kept_tag(&object))
+        {
             let peeled = None;
             self.named.insert(name.to_owned(), Target { object, peeled });
         }
@@ -256,6 +260,20 @@ impl Refs {
         self.served().filter_map(|(name, target)| Some((short_name(name)?, target.commit())))
     }
 
+    /// The commits that clients get with their history.
+    pub(super) fn tips(&self) -> BTreeSet<CommitId> {
+        let named = self.served().map(|(_, target)| target.commit().clone());
+        named.chain(self.head_commit()).collect()
+    }
+
+    /// Adds a tag for each of the commits.
+    pub(super) fn with_tags_for(mut self, commits: BTreeSet<CommitId>) -> Self {
+        for commit in commits {
+            self.add(&kept_tag(&commit), commit);
+        }
+        self
+    }
+
     /// The `known` branches that lead elsewhere now, by their full names, with the old and the new commit.
     pub(super) fn changed_branches(&self, known: &Self) -> Vec<(String, [String; 2])> {
         let branches = known.named.iter().filter(|(name, _)| name.starts_with(BRANCHES));
@@ -373,6 +391,10 @@ pub(super) fn short_id(name: &str) -> Option<&str> {
     const SHORTEST: usize = 4;
     let id = name.split(['~', '^']).next()?.rsplit("-g").next()?;
     (id.len() >= SHORTEST && id.bytes().all(|it| it.is_ascii_hexdigit())).then_some(id)
+}
+
+fn kept_tag(commit: &CommitId) -> String {
+    format!("{TAGS}{KEPT}{commit}")
 }
 
 fn short_name(name: &str) -> Option<&str> {
@@ -579,6 +601,16 @@ mod tests {
             assert!(refs(&[(ONE, name)]).named.is_empty(), "{name:?}");
         }
     }
+
+    #[test]
+    fn nothing_else_has_the_name_for_a_kept_commit() {
+        let kept = Refs::default().with_tags_for(BTreeSet::from([ONE.parse().unwrap()]));
+        let tag = format!("refs/tags/provender-kept-{ONE}");
+        assert_eq!(kept, refs(&[(ONE, &tag)]));
+        let (below, branch) = (format!("{tag}/x"), tag.replace(TAGS, BRANCHES));
+        assert!(refs(&[(TWO, &tag), (ONE, &below), (ONE, &branch)]).is_empty());
+    }
+
     #[test]
     fn changes_lead_from_an_old_list_to_the_latest() {
         let first = refs(&[(ONE, "refs/heads/main"), (ONE, "refs/heads/a"), (ONE, "refs/tags/v1")]);

@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 
 use super::checkout::{Checkout, CheckoutPart};
 use super::command::{GitProgram, Input, Reach, Workspace};
+use super::names::DEFAULT_BRANCH;
 use super::refs::{Head, Refs, head_of};
 use super::source::GitSource;
 use crate::disk::{self, RootedPath, on_blocking_pool};
 use crate::document::CommitId;
+use crate::failure::ExitCode;
 use crate::package::ModuleLimits;
 use crate::source::ModuleFetchError;
 
@@ -68,7 +70,7 @@ impl GitProgram {
     async fn clone_of(&self, source: &GitSource) -> Result<Repository, ModuleFetchError> {
         let workspace = self.workspace(Some(source)).await?;
         let mut arguments = vec!["clone", "--progress", "--no-checkout"];
-        arguments.extend(["--template=", "--origin=origin"]);
+        arguments.extend(["--template=", "--origin=origin", "--no-local"]);
         let depth = source.depth.filter(|_| source.commit().is_none());
         let depth = depth.map(|depth| format!("--depth={depth}"));
         let branch = source.reference.as_ref().filter(|_| depth.is_some());
@@ -81,7 +83,9 @@ impl GitProgram {
         workspace.git(Reach::Remote, &arguments, Input::Nothing).await?;
         let head = disk::read_capped(&workspace.repository().join("HEAD"), HEAD_CAP)?;
         let head = head_of(&String::from_utf8_lossy(&head));
-        Ok(Repository { workspace, head, mirrored: BTreeSet::new() })
+        let repository = Repository { workspace, head, mirrored: BTreeSet::new() };
+        repository.check_indexes().await?;
+        Ok(repository)
     }
 
     /// The current commit of the source; `None` if only a clone can resolve it, as for short
@@ -104,6 +108,11 @@ impl GitProgram {
             }
         }
     }
+}
+
+fn false_index() -> ModuleFetchError {
+    let error = "the server sent a pack that does not match its index";
+    ExitCode::Verification.error(error).hint("ask the owner of the server to run `git fsck`").into()
 }
 
 pub(super) fn no_such_ref(source: &GitSource) -> ModuleFetchError {
@@ -151,7 +160,7 @@ impl Repository {
     ) -> Result<Option<CommitId>, ModuleFetchError> {
         let names = self.names_of(source);
         let lines = names.iter().map(|name| format!("{name}\n{name}^{{commit}}\n"));
-        let input = Input::Text(lines.collect());
+        let input = Input::of(lines.collect());
         let arguments = ["cat-file", "--batch-check"];
         let found = self.workspace.git(Reach::Local, &arguments, input).await?;
         let found = String::from_utf8_lossy(&found);
@@ -175,10 +184,22 @@ impl Repository {
         match &source.reference {
             // A clone with a limited depth has only this ref.
             Some(_) if source.depth.is_some() => vec!["HEAD".to_owned()],
-            Some(name) if self.head == Some(Head::Branch(name.clone())) => vec![branch(name)],
+            // A repository from a mirror has neither `HEAD` nor a local branch.
+            Some(name) if self.is_local_name(name) => vec![self.name_of_head()],
+            Some(name) if DEFAULT_BRANCH.contains(&&**name) => {
+                vec![name.clone(), self.name_of_head()]
+            }
             Some(name) => vec![name.clone(), branch(name)],
             None => vec![self.name_of_head()],
         }
+    }
+
+    /// Whether `name` means what a new clone has checked out.
+    fn is_local_name(&self, name: &str) -> bool {
+        let is_default =
+            |branch| matches!(name.strip_suffix(branch), Some("" | "heads/" | "refs/heads/"));
+        ["HEAD", "@"].contains(&name)
+            || matches!(&self.head, Some(Head::Branch(it)) if is_default(&**it))
     }
 
     /// The commit of the default branch.
@@ -203,9 +224,24 @@ impl Repository {
     ) -> Result<(), ModuleFetchError> {
         let address = self.workspace.address_of(source);
         let arguments = ["fetch", "--progress", "--no-tags", "--stdin", "--", &address];
-        let input = Input::Text(refspecs.join("\n"));
-        let fetched = self.workspace.git(Reach::Remote, &arguments, input);
-        fetched.await.map(drop)
+        let input = Input::of(refspecs.join("\n"));
+        self.workspace.git(Reach::Remote, &arguments, input).await?;
+        self.check_indexes().await
+    }
+
+    /// Compares downloaded indexes with their packs. Some versions of git keep the index of a plain web server,
+    /// which can list any content under any id. Those that git has made itself are read-only.
+    async fn check_indexes(&self) -> Result<(), ModuleFetchError> {
+        for pack in self.pack_files()? {
+            if !pack.with_extension("idx").metadata().is_ok_and(|it| it.permissions().readonly()) {
+                let arguments = ["index-pack", "--verify", &pack.to_string_lossy()];
+                match self.workspace.git(Reach::Local, &arguments, Input::Nothing).await {
+                    Err(ModuleFetchError::Git { .. }) => return Err(false_index()),
+                    checked => checked?,
+                };
+            }
+        }
+        Ok(())
     }
 
     /// Removes the repository on the blocking pool, since it may have thousands of files.

@@ -392,6 +392,11 @@ impl Repository {
         OwnPacks { dir, mirrored: self.mirrored.clone() }
     }
 
+    pub(super) fn pack_files(&self) -> Result<Vec<PathBuf>, DiskError> {
+        let packs = self.packs();
+        Ok(packs_in(&packs)?.iter().map(|name| packs.dir.join(name).into()).collect())
+    }
+
     /// Packs loose objects, which come from plain web servers.
     async fn pack_loose_objects(&self) -> Result<(), ModuleFetchError> {
         let names = disk::file_names(&self.workspace.repository().join("objects"))?;
