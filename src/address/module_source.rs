@@ -68,6 +68,16 @@ impl ModuleSource {
             Self::Remote(module) => module.subdir().parse(),
         }
     }
+
+    /// Whether the module can be in this directory of its package. A registry may choose the
+    /// directories above the one that the source names.
+    pub fn may_be_in(&self, dir: &PackageDir) -> bool {
+        self.directory().is_ok_and(|named| match self {
+            _ if named.is_pattern() || named == *dir => true,
+            Self::Registry(_) => named.is_whole() || dir.as_str().ends_with(&format!("/{named}")),
+            Self::Local(_) | Self::Remote(_) => false,
+        })
+    }
 }
 
 impl RegistryModule {

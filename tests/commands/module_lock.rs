@@ -107,6 +107,24 @@ fn a_pattern_has_to_lead_to_the_locked_directory() {
 }
 
 #[test]
+fn lock_and_manifest_cannot_agree_on_another_directory_than_the_source() {
+    let scene = scene();
+    let members = [file("a/main.tf", ""), file("b/main.tf", "")];
+    scene.registry.route("/m.zip", Reply::body(zip(&members)));
+    scene.cx.write("main.tf", call("m", &scene.registry.url("/m.zip//a")));
+    lock(&scene, &[]).expect_code(0);
+    scene.install(["--locked"]).expect_code(0);
+    let manifest = ".terraform/modules/modules.json";
+    scene.cx.write(manifest, scene.cx.read(manifest).replace("/m/a", "/m/b"));
+    let edited = module_lock(&scene).unwrap().replace("\n}", "\n  directory = \"b\"\n}");
+    scene.cx.write(LOCK, edited);
+    let outcome = scene.cx.run(["verify"]).expect_code(11);
+    assert!(outcome.to_string().contains("directory in the module lock"), "{outcome}");
+    let outcome = scene.install(["--locked"]).expect_code(11);
+    assert!(outcome.stderr.contains("in the directory `b`"), "{outcome}");
+}
+
+#[test]
 fn an_archive_changed_behind_its_version_is_refused_with_both_hashes() {
     let scene = scene();
     scene.cx.write("main.tf", far());

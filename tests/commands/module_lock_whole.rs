@@ -170,7 +170,7 @@ fn a_locked_version_that_the_call_does_not_allow_is_resolved_anew() {
     let told = "note: different in `.provender.lock.hcl`: `far`; run `provender lock`";
     assert!(outcome.stderr.contains(told), "{outcome}");
     let outcome = scene.run(["verify"]).expect_code(11);
-    let told = "the source or version in the module lock does not match the call";
+    let told = "the source, version or directory in the module lock does not match the call";
     assert!(outcome.stdout.contains(told), "{outcome}");
     assert!(outcome.stderr.contains("hint: run `provender lock`"), "{outcome}");
     assert!(!outcome.stderr.contains("--fix"), "{outcome}");

@@ -46,7 +46,9 @@ pub(in crate::ops) fn locked_for<'l>(
         | (ModuleSource::Remote(_), Some(_))
         | (ModuleSource::Local(_), _) => false,
     };
-    (is_admitted && locked.source == call.source.redacted()).then_some(locked)
+    let is_same =
+        locked.source == call.source.redacted() && call.source.may_be_in(&locked.directory);
+    (is_admitted && is_same).then_some(locked)
 }
 
 /// Whether a lock entry identifies the package of a call. Only a local directory has neither a

@@ -138,6 +138,9 @@ impl fmt::Display for ModuleLockGap {
                 if let Some(version) = &locked.version {
                     write!(f, " {version}")?;
                 }
+                if !locked.directory.is_whole() {
+                    write!(f, " in the directory `{}`", locked.directory)?;
+                }
                 f.write_str(", which does not match the call")
             }
             Self::Incomplete => {

@@ -105,26 +105,22 @@ impl ModulesPlace {
         self.repository.resolve(&self.root.join(package)).ok()
     }
 
-    /// Whether `dir`, a directory in the manifest, can belong to a call that is not locked. In the
-    /// call's own package, a registry may have chosen any directory that contains the call's
-    /// `subdir`.
+    /// Whether `dir`, a directory in the manifest, can belong to a call that is not locked.
     pub(in crate::ops) fn may_be(&self, key: &CallKey, dir: &str, source: &ModuleSource) -> bool {
-        let Ok(subdir) = source.directory() else {
-            return false;
+        let Some(below) = self.below_own(key, dir) else {
+            return source.directory().is_ok();
         };
-        if !self.is_own(key, dir) || subdir.is_pattern() {
-            return true;
-        }
-        match source {
-            ModuleSource::Registry(_) => subdir.is_whole() || dir.ends_with(&format!("/{subdir}")),
-            ModuleSource::Remote(_) | ModuleSource::Local(_) => dir == self.name_of(key, &subdir),
-        }
+        below.parse().is_ok_and(|it| source.may_be_in(&it) && dir == self.name_of(key, &it))
     }
 
     /// Whether `dir`, a directory in the manifest, is in the call's own package.
     pub(in crate::ops) fn is_own(&self, key: &CallKey, dir: &str) -> bool {
+        self.below_own(key, dir).is_some()
+    }
+
+    fn below_own<'d>(&self, key: &CallKey, dir: &'d str) -> Option<&'d str> {
         let below = dir.strip_prefix(&self.name_of(key, &PackageDir::whole()));
-        below.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        below.filter(|rest| rest.is_empty() || rest.starts_with('/'))
     }
 
     /// The call's own package, if it contains `dir`, a directory in the manifest.

@@ -228,7 +228,7 @@ impl Installed<'_> {
             ModuleLockGap::Absent if record.is_none() => return None,
             ModuleLockGap::Absent => "it is not in the module lock",
             ModuleLockGap::Other(_) => {
-                "the source or version in the module lock does not match the call"
+                "the source, version or directory in the module lock does not match the call"
             }
             ModuleLockGap::Incomplete => {
                 "the module lock locks it without the `commit` or `archive` of its package"
