@@ -40,7 +40,9 @@ pub use root_modules::{FoundRootModule, FoundRootModules, RootModuleSearch, find
 pub use root_modules_error::{RootModulesError, SkippedDirectory};
 pub use scan::{CallSource, ModuleCall, ModuleKind, ModuleScan, ScanError, scan_module};
 pub use settings::Patience;
-pub use state::{StateAddresses, StateError, StateProviders, providers_in_state};
+pub use state::{
+    StateAddresses, StateError, StateProviders, providers_in_state, saved_state_place,
+};
 pub use tool_choice::{ChosenBy, ToolChoice};
 pub use user_dirs::{default_cache_dir, home_dir, temp_dir, user_data_dir};
 pub use values::{Inputs, ValueProblem, Withheld};

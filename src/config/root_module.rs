@@ -14,7 +14,7 @@ use crate::config::{
     ChosenBy, Environment, GivenVariable, StateAddresses, ToolChoice, environment, home_dir,
     user_data_dir,
 };
-use crate::disk::{self, Boundary, RootedPath};
+use crate::disk::{self, Boundary, RootedPath, Way};
 
 /// The file in the data directory with the name of the selected workspace.
 const WORKSPACE_FILE: &str = "environment";
@@ -221,7 +221,11 @@ impl RootModule {
                 clean_path(&format!("{dir}/{name}/{STATE_FILE}"))
             }
         };
-        self.repository.names(&self.dir, &path).then(|| self.dir.join(path))
+        let file = self.dir.join(&path);
+        // A path from outside can lead back in, and one through `/proc` may do so for the tools.
+        let leads_in =
+            || Way::of(&file).map_or(true, |way| way.target.starts_with(self.repository.dir()));
+        (self.repository.names(&self.dir, &path) || leads_in()).then_some(file)
     }
 }
 

@@ -11,6 +11,8 @@
 //! - *Members whose names differ in case*, which the tools accept: matched by the same rules
 //!   ([`Node`]).
 //! - *A link to another file on this machine*, to have it quoted: refused.
+//! - *A data directory whose saved backend names another state*, which the tools may prefer to
+//!   the configuration: that state is read, too.
 //! - *An enormous number of resources*: read one by one.
 //! - *Provider texts that are not addresses*: skipped with a warning.
 
@@ -19,8 +21,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::address::{ProviderAddr, ProviderSource, Tool};
+use crate::config::scan::StatePlace;
 use crate::config::{Environment, environment};
-use crate::disk::{Boundary, BoundaryError};
+use crate::disk::{self, Boundary, BoundaryError, DiskError, RootedPath};
 use crate::document::{JsonError, Node};
 use crate::failure::{Advice, ExitCode, Failure};
 
@@ -73,6 +76,8 @@ impl StateAddresses {
 pub enum StateError {
     #[error("cannot read the state file `{}`", path.display())]
     Unreadable { path: PathBuf, source: BoundaryError },
+    #[error(transparent)]
+    Backend(#[from] DiskError),
     #[error("the state file `{}` is invalid", path.display())]
     Broken { path: PathBuf, source: JsonError },
 }
@@ -81,6 +86,7 @@ impl Failure for StateError {
     fn advice(&self) -> Advice {
         match self {
             Self::Unreadable { .. } => ExitCode::Local.into(),
+            Self::Backend(error) => error.advice(),
             Self::Broken { path, .. } => ExitCode::Local.hint(format!(
                 "restore `{0}` from a backup, e.g. `{0}.backup`, or move it elsewhere if it is not needed",
                 path.display()
@@ -148,6 +154,34 @@ pub fn providers_in_state(
     });
     resources.and(failure.or(odd).map_or(Ok(()), Err)).map_err(broken)?;
     Ok(collect(path, tool, &providers))
+}
+
+/// Where the local state is according to the backend that `init` has saved in `data_dir`.
+pub fn saved_state_place(data_dir: &RootedPath) -> Result<Option<StatePlace>, StateError> {
+    let path = data_dir.join(STATE_FILE);
+    if path.symlink_metadata().is_err() {
+        return Ok(None);
+    }
+    path.refuse_all_links()?;
+    let bytes = disk::read_capped(&path, MAX_BYTES)?;
+    if bytes.trim_ascii().is_empty() {
+        return Ok(None);
+    }
+    local_backend(&bytes).map_err(|source| StateError::Broken { path: path.into(), source })
+}
+
+fn local_backend(saved: &[u8]) -> Result<Option<StatePlace>, JsonError> {
+    let Some(backend) = Node::only(saved)?.single("backend")? else {
+        return Ok(None);
+    };
+    if backend.text("type")? != "local" {
+        return Ok(None);
+    }
+    let Some(config) = backend.single("config")? else {
+        return Ok(Some(StatePlace::default()));
+    };
+    let text = |name| config.single(name)?.map(|it| it.as_text()).transpose();
+    Ok(Some(StatePlace::Local { path: text("path")?, workspace_dir: text("workspace_dir")? }))
 }
 
 fn only_warning(warning: String) -> StateProviders {

@@ -9,6 +9,7 @@
 //! - *Deep nesting*: values that are not needed are skipped without recursion.
 //! - *Huge documents and endless lists*: the size is limited when the bytes are read (`http`,
 //!   `disk`), and a list takes 16 bytes per element here.
+//! - *An array that is there twice*, whose elements the tools would merge: refused.
 //! - *Values of the wrong type*: refused with their path, never converted.
 
 use std::borrow::Cow;
@@ -32,7 +33,7 @@ pub enum JsonError {
     TrailingComma { line: usize },
     #[error("the document is empty")]
     Empty,
-    #[error("`{path}` is there several times")]
+    #[error("`{path}` appears more than once")]
     Doubled { path: String },
     #[error("`{path}` must be {expected}, got {got}")]
     Type {
@@ -83,14 +84,6 @@ impl<'v> Node<'v> {
         Ok(found.map(|(_, raw)| Node { raw, path: self.join(name) }))
     }
 
-    /// The member `name`, ignoring case. If several match, the last one. Null empties an array in the
-    /// tools, unlike a text.
-    fn array(&self, name: &str) -> Result<Option<Self>, JsonError> {
-        let last = self.named(name)?.pop();
-        let last = last.filter(|(_, raw)| raw.get() != "null");
-        Ok(last.map(|(_, raw)| Node { raw, path: self.join(name) }))
-    }
-
     /// The member `name`, ignoring case. Several are an error, because the tools would merge them.
     pub fn single(&self, name: &str) -> Result<Option<Self>, JsonError> {
         let mut nodes = self.named(name)?.into_iter();
@@ -125,7 +118,7 @@ impl<'v> Node<'v> {
         &self,
         name: &str,
     ) -> Result<impl Iterator<Item = Node<'v>> + use<'v>, JsonError> {
-        let (raws, path) = match self.array(name)? {
+        let (raws, path) = match self.single(name)? {
             Some(array) => {
                 let raws: Vec<&'v RawValue> = array.read("an array")?;
                 (raws, array.path)
@@ -139,7 +132,7 @@ impl<'v> Node<'v> {
     /// Passes each element of the array `name` to `take`, however many there are. Errors do not
     /// contain the position in the array.
     pub fn each(&self, name: &str, take: impl FnMut(Node<'v>)) -> Result<(), JsonError> {
-        let Some(array) = self.array(name)? else {
+        let Some(array) = self.single(name)? else {
             return Ok(());
         };
         let elements =
@@ -302,9 +295,9 @@ mod tests {
         node.each("list", |it| texts.push(it.as_text().unwrap())).unwrap();
         assert_eq!(texts, ["a", "b"]);
         node.each("absent", |_| unreachable!()).unwrap();
-        let emptied = Node::first(br#"{"list": ["a"], "LIST": null}"#).unwrap();
-        emptied.each("list", |_| unreachable!()).unwrap();
-        assert_eq!(emptied.elements("list").unwrap().count(), 0);
+        let merged = Node::first(br#"{"list": [{"a": 1}], "LIST": [{}]}"#).unwrap();
+        merged.each("list", |_| unreachable!()).unwrap_err();
+        assert!(merged.elements("list").is_err());
         let error = node.each("text", |_| unreachable!()).unwrap_err();
         assert_eq!(error.to_string(), "`text` must be an array, got a string");
     }

@@ -305,6 +305,28 @@ fn a_state_hides_no_provider_from_a_check() {
 }
 
 #[test]
+fn a_state_is_read_as_the_tools_would_find_it() {
+    let scene = Scene::usual();
+    let provider = format!("provider[\\\"{HOST}/acme/net\\\"]");
+    let state = format!(r#"{{"version":4,"resources":[{{"provider":"{provider}"}}]"#);
+    let refused = |backend: &str, code, reason: &str| {
+        let text = format!("terraform {{\n  backend \"local\" {{ {backend} }}\n}}\n");
+        scene.cx.write("main.tf", text);
+        let outcome = scene.install(["--locked"]).expect_code(code);
+        assert!(outcome.stderr.contains(reason), "{outcome}");
+    };
+    scene.cx.write("twice", format!(r#"{state},"Resources":[{{}}]}}"#));
+    refused("path = \"twice\"", 1, "`resources` appears more than once");
+    scene.cx.write("plain", format!("{state}}}"));
+    if cfg!(target_os = "linux") {
+        refused("path = \"/proc/self/cwd/plain\"", 1, "/proc");
+    }
+    let saved = r#"{"version":3,"backend":{"type":"local","config":{"path":"plain"}}}"#;
+    scene.cx.write(".terraform/terraform.tfstate", saved);
+    refused("", 11, "acme/net");
+}
+
+#[test]
 fn a_state_that_is_a_link_to_a_secret_is_not_quoted() {
     let scene = Scene::usual();
     scene.cx.write(".git/HEAD", "");

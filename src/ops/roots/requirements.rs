@@ -13,6 +13,7 @@ use crate::address::{Hostname, ProviderAddr};
 use crate::config::scan::StatePlace;
 use crate::config::{
     CallPlace, ModuleFailure, ModuleProblem, ModuleWalk, OpenCall, RootModule, providers_in_state,
+    saved_state_place,
 };
 use crate::document::LOCK_FILE_NAME;
 use crate::ops::modules::install::start_walk;
@@ -151,7 +152,10 @@ pub(in crate::ops) fn requirements_of_tree(
     let root_scan = walk.modules.get("").map(|root| &root.scan);
     let place = root_scan.and_then(|scan| scan.declared.state.clone()).unwrap_or_default();
     let mut required = requirements_of_calls(walk, completeness, root, reporter)?;
-    add_state(&mut required, &place, root, reporter)?;
+    let saved = saved_state_place(&root.data_dir)?.filter(|saved| *saved != place);
+    for place in saved.iter().chain([&place]) {
+        add_state(&mut required, place, root, reporter)?;
+    }
     Ok(required)
 }
 
