@@ -20,6 +20,12 @@ impl Effort {
         !self.is_exhausted()
     }
 
+    /// Counts the steps for hashing a large document.
+    pub(super) fn add_hashing(&self, document: &[u8]) {
+        const BYTES_PER_STEP: usize = 64 << 10;
+        self.0.set(self.0.get() + document.len() / BYTES_PER_STEP);
+    }
+
     /// Whether the limit was exceeded. All verdicts are void then, since a revocation may be among
     /// the unchecked signatures.
     pub(super) fn is_exhausted(&self) -> bool {

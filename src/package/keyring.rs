@@ -9,7 +9,7 @@
 //! - a text of unbounded size or with endless packets: both are capped before and while reading;
 //! - thousands of copies of a signature or subkey, each to be verified: only one is kept;
 //! - thousands of keys, or numbers so large that computing with them takes seconds: see `effort`
-//!   and the limit for DSA; secret keys are not even parsed;
+//!   and the limits for sizes; secret keys are not even parsed;
 //! - a signature that cannot be parsed (it might be a revocation): the whole certificate is
 //!   dropped;
 //! - a revocation moved to a place where a reader would overlook it: it counts anywhere in the
@@ -35,6 +35,8 @@ const MAX_HEADERS: usize = 100;
 /// The maximum number of packets in one block. A key with many certifications has a few thousand.
 const MAX_PACKETS: usize = 20_000;
 
+/// The maximum size of a key or user id, which is hashed again for each of its signatures.
+const MAX_SIGNED: usize = 16 << 10;
 /// The maximum size of a DSA key, which allows 3072-bit numbers. The time to compute with larger
 /// ones grows without bound. Other algorithms have limits of their own.
 const MAX_DSA: usize = 1300;
@@ -122,8 +124,10 @@ pub(super) fn read_keyring(text: &str, effort: &Effort) -> Result<Vec<Certificat
         if is_key && !effort.allows_one_more() {
             return Err(KeyTextError::TooLarge);
         }
-        // Even parsing such a key computes with it.
-        let is_large = is_key && bytes.len() > MAX_DSA && bytes.get(DSA.0) == Some(&DSA.1);
+        // Even parsing a DSA key computes with it.
+        let is_dsa = is_key && bytes.get(DSA.0) == Some(&DSA.1);
+        let limit = if is_dsa { MAX_DSA } else { MAX_SIGNED };
+        let is_large = (is_key || header.tag() == Tag::UserId) && bytes.len() > limit;
         if is_large || !USED.contains(&header.tag()) {
             grouping.unreadable(header.tag());
             continue;

@@ -258,6 +258,7 @@ struct Candidate<'a> {
 
 impl Candidate<'_> {
     fn made(&self, signature: &Signature, document: &[u8], effort: &Effort) -> bool {
+        effort.add_hashing(document);
         effort.proves(|| match self.component {
             Component::Primary => verify(signature, &self.certificate.primary, document),
             Component::Subkey(subkey) => verify(signature, &subkey.key, document),

@@ -341,6 +341,16 @@ fn refuses_keys_with_signatures_without_end() {
 }
 
 #[test]
+fn huge_user_id_is_skipped_with_its_signatures() {
+    let acme = Forge::new(1);
+    let huge = UserId::from_str(pgp::types::PacketHeaderVersion::New, "x".repeat(20_000)).unwrap();
+    let many =
+        (0..600).map(|age| acme.certification(SignatureType::CertPositive, BORN + age, vec![]));
+    let block = many.fold(acme.block(vec![]).with(&huge), |block, one| block.with(&one));
+    assert_eq!(verify(&acme.signature(SIGNED, vec![]), &[block]), Ok(acme.signer()));
+}
+
+#[test]
 fn refuses_signatures_with_many_issuers() {
     let acme = Forge::new(1);
     let issuers = vec![SubpacketData::IssuerFingerprint(acme.primary.fingerprint()); 9];
