@@ -8,7 +8,7 @@ use std::path::Path;
 #[cfg(unix)]
 use crate::disk::flatten::flatten;
 use crate::disk::system;
-use crate::disk::temp::{builder, mark_in_use, parent_of};
+use crate::disk::temp::{UseMarker, builder, parent_of};
 use crate::disk::{DiskError, FileLock, RootedPath};
 
 /// Creates `path` and its missing parents.
@@ -75,10 +75,11 @@ impl TempDir {
     }
 
     fn create(builder: &tempfile::Builder<'_, '_>, dir: &Path) -> Result<Self, DiskError> {
+        let mut marker = UseMarker::default();
         loop {
             let made = builder.tempdir_in(dir);
             let inner = made.map_err(DiskError::on("create a temporary directory in", dir))?;
-            if let Some(lock) = lock_dir(inner.path())? {
+            if let Some(lock) = lock_dir(inner.path(), &mut marker)? {
                 return Ok(Self { path: RootedPath::new(inner.path()), inner, _lock: lock });
             }
         }
@@ -101,7 +102,7 @@ impl TempDir {
 
 /// Locks a new directory if the system supports it; `None` if another process has just removed it
 /// as a leftover.
-fn lock_dir(path: &Path) -> Result<Option<FileLock>, DiskError> {
+fn lock_dir(path: &Path, marker: &mut UseMarker) -> Result<Option<FileLock>, DiskError> {
     if !cfg!(unix) {
         return Ok(Some(FileLock::held(None)));
     }
@@ -109,7 +110,7 @@ fn lock_dir(path: &Path) -> Result<Option<FileLock>, DiskError> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         opened => opened.map_err(DiskError::on("open", path))?,
     };
-    Ok(mark_in_use(&dir, path)?.then(|| FileLock::held(Some(dir))))
+    Ok(marker.mark(&dir, path)?.then(|| FileLock::held(Some(dir))))
 }
 
 /// Moves the directory `from` to `to`, which may be missing, a directory, a file or a link.

@@ -59,10 +59,11 @@ impl TempFile {
     fn create(dir: &Path, readers: Readers) -> Result<Self, DiskError> {
         let mut builder = builder();
         system::set_mode(&mut builder, readers);
+        let mut marker = UseMarker::default();
         loop {
             let made = builder.tempfile_in(dir);
             let inner = made.map_err(DiskError::on("create a temporary file in", dir))?;
-            if mark_in_use(inner.as_file(), inner.path())? {
+            if marker.mark(inner.as_file(), inner.path())? {
                 return Ok(Self::new(inner, None));
             }
         }
@@ -166,14 +167,28 @@ pub(super) fn is_temp_name(name: &str) -> bool {
     stem.is_some_and(|stem| stem.chars().all(|c| c.is_ascii_alphanumeric()))
 }
 
-/// Locks a new temporary file or directory; `false` if another process has just removed it as a
-/// leftover. On file systems without locks, the age decides whether it is a leftover.
-pub(super) fn mark_in_use(file: &File, path: &Path) -> Result<bool, DiskError> {
-    match file.try_lock() {
-        Ok(()) => Ok(path.symlink_metadata().is_ok()),
-        Err(TryLockError::WouldBlock) => Ok(false),
-        Err(TryLockError::Error(error)) if system::has_no_locks(&error) => Ok(true),
-        Err(TryLockError::Error(error)) => Err(DiskError::on("lock", path)(error)),
+/// Marks a new temporary file or directory as being in use, in several tries if necessary.
+#[derive(Default)]
+pub(super) struct UseMarker {
+    lost_races: usize,
+}
+
+impl UseMarker {
+    /// Anyone who can read a file can lock it first, so it stays unlocked after this many tries.
+    const TRIES: usize = 10;
+
+    /// Locks the file; `false` if another process has just taken it for a leftover. On file systems
+    /// without locks, the age decides whether it is a leftover.
+    pub(super) fn mark(&mut self, file: &File, path: &Path) -> Result<bool, DiskError> {
+        match file.try_lock() {
+            Ok(()) => Ok(path.symlink_metadata().is_ok()),
+            Err(TryLockError::WouldBlock) => {
+                self.lost_races += 1;
+                Ok(self.lost_races >= Self::TRIES)
+            }
+            Err(TryLockError::Error(error)) if system::has_no_locks(&error) => Ok(true),
+            Err(TryLockError::Error(error)) => Err(DiskError::on("lock", path)(error)),
+        }
     }
 }
 
@@ -203,6 +218,15 @@ mod tests {
         temp.persist(&target).unwrap();
         assert_eq!(std::fs::read(&target).unwrap(), b"new");
         assert_eq!(std::fs::read_dir(root.path()).unwrap().count(), 1);
+    }
+
+    #[test]
+    fn others_cannot_make_the_tries_go_on_by_locking_first() {
+        let theirs = NamedTempFile::new().unwrap();
+        theirs.as_file().lock().unwrap();
+        let (ours, mut marker) = (theirs.reopen().unwrap(), UseMarker::default());
+        let taken = (1..100).find(|_| marker.mark(&ours, theirs.path()).unwrap());
+        assert_eq!(taken, Some(UseMarker::TRIES));
     }
 
     #[test]

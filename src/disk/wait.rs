@@ -11,8 +11,8 @@ pub(super) const LOOK_AGAIN: Duration = Duration::from_millis(50);
 /// The number of checks before the user is informed, which take about a second.
 pub(super) const PATIENCE: usize = 20;
 
-/// How long another process may take until its download shows its speed.
-const START: Duration = Duration::from_secs(10);
+/// How long the speed of another process's download is measured.
+const PERIOD: Duration = Duration::from_secs(10);
 
 /// In bytes per second. Usual servers are much faster, also if they send several files at once.
 const SLOWEST: u64 = 100 << 10;
@@ -41,19 +41,37 @@ where
 /// Returns once the file `part` grows too slowly. While it does not exist, no download is running.
 async fn until_slow(part: &Path) {
     let size = || part.symlink_metadata().ok().map(|found| found.len());
-    let (mut start, mut before) = (Instant::now(), size().unwrap_or_default());
+    let (mut start, mut speed) = (Instant::now(), Speed::after(size().unwrap_or_default()));
     loop {
         tokio::time::sleep(LOOK_AGAIN).await;
         match size() {
-            None => (start, before) = (Instant::now(), 0),
-            Some(now) if is_slow(start.elapsed(), now.saturating_sub(before)) => return,
+            None => (start, speed) = (Instant::now(), Speed::after(0)),
+            Some(size) if speed.is_slow(start.elapsed(), size) => return,
             Some(_) => {}
         }
     }
 }
 
-fn is_slow(waited: Duration, grown: u64) -> bool {
-    waited > LONGEST || (waited > START && grown < waited.as_secs() * SLOWEST)
+/// Judges each period of a download by itself, so that a fast start does not excuse a stall.
+struct Speed {
+    since: Duration,
+    size: u64,
+}
+
+impl Speed {
+    fn after(size: u64) -> Self {
+        Self { since: Duration::ZERO, size }
+    }
+
+    fn is_slow(&mut self, waited: Duration, size: u64) -> bool {
+        let period = waited.saturating_sub(self.since);
+        if period <= PERIOD {
+            return false;
+        }
+        let grown = size.saturating_sub(self.size);
+        *self = Self { since: waited, size };
+        waited > LONGEST || grown < period.as_secs() * SLOWEST
+    }
 }
 
 /// Calls `look` on the blocking pool until it finds something. Calls `tell` once if that takes
@@ -109,17 +127,17 @@ mod tests {
 
     #[test]
     fn a_wait_pays_as_long_as_the_other_download_is_fast() {
-        for (seconds, grown, expected) in [
-            (1, 0, false),
-            (11, 0, true),
-            (11, 1 << 20, true),
-            (11, 2 << 20, false),
-            (60, 2 << 20, true),
-            (60, 60 << 20, false),
-            (1000, 8 << 30, true),
+        for (sizes, expected) in [
+            (&[(1, 0)][..], false),
+            (&[(11, 0)], true),
+            (&[(11, 1 << 20)], true),
+            (&[(11, 2 << 20), (12, 2 << 20), (22, 4 << 20)], false),
+            (&[(11, 60 << 20), (22, 60 << 20)], true),
+            (&[(1000, 8 << 30)], true),
         ] {
-            let waited = Duration::from_secs(seconds);
-            assert_eq!(is_slow(waited, grown), expected, "{seconds} {grown}");
+            let mut speed = Speed::after(0);
+            let is_slow = |&(seconds, size)| speed.is_slow(Duration::from_secs(seconds), size);
+            assert_eq!(sizes.iter().any(is_slow), expected, "{sizes:?}");
         }
     }
 
