@@ -60,7 +60,7 @@ pub trait FileTree: fmt::Debug + Send + Sync {
         found.is_ok_and(|found| found.as_deref() == Some(bytes))
     }
 
-    /// A file or directory for programs that need one on the disk. In a directory, it may be a link.
+    /// A file or directory for programs that need one on the disk.
     fn fetch(&self, path: &Path) -> Result<LocalCopy, DiskError>;
 
     /// Writes small files. Readers may see them in any order.
@@ -237,9 +237,14 @@ impl TreeFile {
         Some(self.tree.directory()?.join(&self.path).into())
     }
 
-    /// Blocks.
+    /// Unlike [`FileTree::fetch`], takes a link in place of the file, as the tools do for providers. Blocks.
     pub fn fetch(&self) -> Result<LocalCopy, DiskError> {
-        self.tree.fetch(&self.path)
+        let Some(dir) = self.tree.directory() else {
+            return self.tree.fetch(&self.path);
+        };
+        let path = dir.join(&self.path);
+        path.refuse_links()?;
+        Ok(LocalCopy::original(path))
     }
 
     /// The size, if the file exists. Blocks.
@@ -344,7 +349,7 @@ impl FileTree for RootedPath {
 
     fn fetch(&self, path: &Path) -> Result<LocalCopy, DiskError> {
         let path = self.join(path);
-        path.refuse_links()?;
+        path.refuse_all_links()?;
         Ok(LocalCopy::original(path))
     }
 

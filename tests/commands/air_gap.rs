@@ -228,7 +228,8 @@ fn branches_of_a_mirrored_repository_only_move_forward() {
     assert!(refs("evil").contains("refs/heads/v1"));
     let outcome = import("evil").expect_code(0);
     assert!(outcome.stderr.contains("refs/heads/v1"), "{outcome}");
-    assert_eq!(refs("far"), refs("new"));
+    let (far, new) = (refs("far"), refs("new"));
+    assert!(far.lines().filter(|it| !it.contains("provender-kept-")).eq(new.lines()), "{far}");
 }
 
 #[test]

@@ -649,6 +649,21 @@ fn other_spelling_of_a_known_module_version_is_refused() {
 }
 
 #[test]
+fn link_in_place_of_an_archive_is_not_read() {
+    let scene = far_side_with_module();
+    disk_with_archive(&scene);
+    let work = scene.cx.work();
+    for (dir, end) in [("disk/modules", "module.zip"), ("disk/archives", ".bin")] {
+        let (archive, private) = (only(&work.join(dir), end), scene.cx.path(end));
+        fs::rename(&archive, &private).unwrap();
+        std::os::unix::fs::symlink(private, archive).unwrap();
+    }
+    fs::remove_dir_all(work.join("far")).unwrap();
+    let outcome = bring(&scene, &[]);
+    assert_eq!(outcome.stderr.matches("is a symbolic link").count(), 2, "{outcome}");
+}
+
+#[test]
 fn pipe_in_place_of_an_archive_is_refused() {
     use rustix::fs::{CWD, FileType, Mode, mknodat};
 

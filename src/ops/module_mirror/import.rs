@@ -6,6 +6,7 @@
 //!   in place of an archive: it is refused.
 //! - *An archive that writes outside its directory, or fills the disk*: it is unpacked once, with the
 //!   usual limits, before it is stored.
+//! - *A link in place of an archive*, to have a private file published: refused.
 //! - *A repository whose settings run commands, or with links to other repositories*: git reads a copy of
 //!   its packs and names, and no link is followed.
 //! - *A branch that was set back, or a name that git prefers to a known one*: the mirror keeps what it has.
@@ -27,7 +28,7 @@ use super::packages::{Packages, expect_same};
 use super::rules::DeniedModules;
 use super::{MirrorModulesRequest, ModuleMirrorError};
 use crate::address::{ModuleAddr, PackagePlace, RemoteModule};
-use crate::disk::{self, DiskError, TempFile, TreeFile};
+use crate::disk::{self, DiskError, TempFile};
 use crate::document::{KeptFile, ModuleEvidence, ServicePath};
 use crate::http::SpecifiedBy;
 use crate::ops::blocking::on_blocking_pool;
@@ -337,12 +338,12 @@ impl Import<'_> {
         to: &Path,
         evidence: &ModuleEvidence,
     ) -> Result<TempFile, ModuleMirrorError> {
-        let from = TreeFile::new(Arc::clone(self.from.tree()), from);
-        let (place, to) = (from.place(), self.packages.store.tree().staging(to));
+        let (tree, from) = (Arc::clone(self.from.tree()), from.to_owned());
+        let (place, to) = (tree.place(&from), self.packages.store.tree().staging(to));
         let (scratch, limits) = (self.packages.fresh_dir().await?, self.packages.limits());
         let (file, got) = on_blocking_pool(move || {
             let file = TempFile::create_beside(&to)?;
-            let (sha256, size) = from.copy_to(file.file())?;
+            let (sha256, size) = disk::copy_hashed(&tree.fetch(&from)?, file.file())?;
             let unpacked = unpack_module(file.path(), format_of(&file)?, &scratch, limits);
             disk::remove_dir_all(&scratch)?;
             unpacked.map_err(ModuleFetchError::from)?;
