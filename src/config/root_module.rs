@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
+use unicode_normalization::UnicodeNormalization as _;
+
 use crate::address::{Tool, clean_path};
 use crate::config::checkout::{own_repository, repository};
 use crate::config::clean_dir::clean_dir;
@@ -214,10 +216,14 @@ impl RootModule {
         let StatePlace::Local { path, workspace_dir } = place else {
             return None;
         };
+        // The tools normalise all strings in a configuration.
+        let named = |text: &Option<String>, usual: &str| -> String {
+            text.as_deref().filter(|it| !it.is_empty()).unwrap_or(usual).nfc().collect()
+        };
         let path = match self.workspace().ok()?.as_str() {
-            DEFAULT_WORKSPACE => path.as_deref().unwrap_or(STATE_FILE).to_owned(),
+            DEFAULT_WORKSPACE => named(path, STATE_FILE),
             name => {
-                let dir = workspace_dir.as_deref().unwrap_or(WORKSPACES_DIR);
+                let dir = named(workspace_dir, WORKSPACES_DIR);
                 clean_path(&format!("{dir}/{name}/{STATE_FILE}"))
             }
         };

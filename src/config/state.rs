@@ -14,7 +14,7 @@
 //! - *A data directory whose saved backend names another state*, which the tools may prefer to
 //!   the configuration: that state is read, too.
 //! - *An enormous number of resources*: read one by one.
-//! - *Provider texts that are not addresses*: skipped with a warning.
+//! - *A provider address with comments or escapes*, which the tools read as HCL: refused.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -80,6 +80,8 @@ pub enum StateError {
     Backend(#[from] DiskError),
     #[error("the state file `{}` is invalid", path.display())]
     Broken { path: PathBuf, source: JsonError },
+    #[error("the state file `{}` has the invalid provider address `{}`", path.display(), text.escape_default())]
+    Address { path: PathBuf, text: String },
 }
 
 impl Failure for StateError {
@@ -87,7 +89,7 @@ impl Failure for StateError {
         match self {
             Self::Unreadable { .. } => ExitCode::Local.into(),
             Self::Backend(error) => error.advice(),
-            Self::Broken { path, .. } => ExitCode::Local.hint(format!(
+            Self::Broken { path, .. } | Self::Address { path, .. } => ExitCode::Local.hint(format!(
                 "restore `{0}` from a backup, e.g. `{0}.backup`, or move it elsewhere if it is not needed",
                 path.display()
             )),
@@ -97,13 +99,13 @@ impl Failure for StateError {
 
 const CURRENT_VERSION: i64 = 4;
 
-/// A stranger's state can have any number of invalid addresses, and each warning names the file.
+/// A stranger's state can have any number of legacy addresses, and each warning names the file.
 const MOST_WARNINGS: usize = 100;
 
 /// Reads the providers of the resources in the state file at `path`, which must not be outside of
 /// `within`. A missing or empty file has none.
 ///
-/// An old format, encryption and invalid provider addresses only cause warnings.
+/// An old format, encryption and legacy provider addresses only cause warnings.
 pub fn providers_in_state(
     path: &Path,
     within: &Boundary,
@@ -153,7 +155,7 @@ pub fn providers_in_state(
         odd = resource.each("instances", |it| take(&it)).err().or(odd.take());
     });
     resources.and(failure.or(odd).map_or(Ok(()), Err)).map_err(broken)?;
-    Ok(collect(path, tool, &providers))
+    collect(path, tool, &providers)
 }
 
 /// Where the local state is according to the backend that `init` has saved in `data_dir`.
@@ -188,43 +190,55 @@ fn only_warning(warning: String) -> StateProviders {
     StateProviders { providers: Vec::new(), warnings: vec![warning] }
 }
 
-fn collect(path: &Path, tool: Tool, texts: &BTreeSet<String>) -> StateProviders {
-    let mut providers = BTreeSet::new();
-    let mut warnings = BTreeSet::new();
+fn collect(
+    path: &Path,
+    tool: Tool,
+    texts: &BTreeSet<String>,
+) -> Result<StateProviders, StateError> {
+    let (mut providers, mut warnings) = (BTreeSet::new(), Vec::new());
     for text in texts {
-        match provider_source(text, tool) {
-            Some(ProviderSource::Installable(addr)) => {
-                providers.insert(addr);
-            }
+        let invalid = || StateError::Address { path: path.to_owned(), text: text.clone() };
+        let config = after_modules(text).ok_or_else(invalid)?;
+        let source = if config.starts_with("provider.") {
+            None
+        } else {
+            Some(provider_source(config, tool).ok_or_else(invalid)?)
+        };
+        match source {
+            Some(ProviderSource::Installable(addr)) => drop(providers.insert(addr)),
             Some(ProviderSource::BuiltIn(_)) => {}
-            Some(ProviderSource::Legacy(_)) | None if warnings.len() >= MOST_WARNINGS => {}
             Some(ProviderSource::Legacy(_)) | None => {
-                let shown = text.escape_default();
-                warnings.insert(format!(
-                    "`{}` has the invalid provider address `{shown}`",
-                    path.display()
-                ));
+                let (path, shown) = (path.display(), text.escape_default());
+                let warning = || format!("`{path}` has the legacy provider address `{shown}`");
+                warnings.extend((warnings.len() < MOST_WARNINGS).then(warning));
             }
         }
     }
-    let (providers, warnings) = (providers.into_iter().collect(), warnings.into_iter().collect());
-    StateProviders { providers, warnings }
+    Ok(StateProviders { providers: providers.into_iter().collect(), warnings })
 }
 
-/// The address in `[module.PATH.]provider["ADDRESS"][.ALIAS]`.
-fn provider_source(text: &str, tool: Tool) -> Option<ProviderSource> {
-    const OPENING: &str = "provider[\"";
-    // Module keys can contain any text, including this one, but the provider comes last.
-    let start = text.rfind(OPENING)?;
-    let (module, rest) = (&text[..start], &text[start + OPENING.len()..]);
-    let (address, alias) = rest.split_once("\"]")?;
-    let well_formed = (module.is_empty() || module.ends_with('.'))
-        && (alias.is_empty() || alias.starts_with('.') || alias.starts_with('['))
-        && address.matches('/').count() == 2;
-    if !well_formed {
-        return None;
+/// The text after all `module.NAME.` and `module.NAME[KEY].` at its start.
+fn after_modules(mut text: &str) -> Option<&str> {
+    while let Some(rest) = text.strip_prefix("module.") {
+        let mut rest = rest.trim_start_matches(|c: char| c.is_alphanumeric() || "_-".contains(c));
+        if let Some(key) = rest.strip_prefix('[') {
+            let digits = || Some(key.trim_start_matches(|c: char| c.is_ascii_digit()));
+            rest = quoted(key).map(|it| it.1).or_else(digits)?.strip_prefix(']')?;
+        }
+        text = rest.strip_prefix('.')?;
     }
+    Some(text)
+}
+
+/// The address at the start of `provider["ADDRESS"].ALIAS`.
+fn provider_source(config: &str, tool: Tool) -> Option<ProviderSource> {
+    let (address, _) = quoted(config.strip_prefix("provider[")?)?;
     ProviderSource::parse(address, tool).ok()
+}
+
+/// The string without escapes at the start of `text`, and what follows it.
+fn quoted(text: &str) -> Option<(&str, &str)> {
+    text.strip_prefix('"')?.split_once('"').filter(|(inner, _)| !inner.contains('\\'))
 }
 
 #[cfg(test)]
@@ -264,6 +278,23 @@ mod tests {
     }
 
     #[test]
+    fn an_address_is_read_as_by_the_tools_or_refused() {
+        for (address, expected) in [
+            (r#"provider["a/b"]"#, Some("registry.terraform.io/a/b")),
+            (r#"provider["h.example/a/b"] #.provider["h.example/c/d"]"#, Some("h.example/a/b")),
+            (r#"provider["h.example/a/b"].provider["h.example/c/d"]"#, Some("h.example/a/b")),
+            (r#"module.provider["x/y/z"].provider["h.example/a/b"]"#, Some("h.example/a/b")),
+            (r#"provider/**/["h.example/a/b"]"#, None),
+            (r#"provider["h.example/a/\u0062"]"#, None),
+            (r#" provider["h.example/a/b"]"#, None),
+        ] {
+            let text = serde_json::json!({"version": 4, "resources": [{"provider": address}]});
+            let found = state(&text.to_string()).ok().map(|it| addresses(&it).concat());
+            assert_eq!(found.as_deref(), expected, "{address}");
+        }
+    }
+
+    #[test]
     fn states_without_known_providers_are_told() {
         for (text, word) in [
             (
@@ -273,10 +304,6 @@ mod tests {
             (r#"{"version": 4, "encrypted_data": "x"}"#, "encrypted"),
             (r#"{"resources": []}"#, "format version"),
             (r#"{"version": 4, "resources": [{"provider": "provider.null"}]}"#, "provider.null"),
-            (
-                r#"{"version": 4, "resources": [{"provider": "provider[\"a/b\"]"}]}"#,
-                "invalid provider address",
-            ),
             (
                 r#"{"version": 4, "resources": [{"provider": "provider[\"registry.terraform.io/-/a\"]"}]}"#,
                 "registry.terraform.io/-/a",

@@ -321,6 +321,8 @@ fn a_state_is_read_as_the_tools_would_find_it() {
     if cfg!(target_os = "linux") {
         refused("path = \"/proc/self/cwd/plain\"", 1, "/proc");
     }
+    scene.cx.write("\u{e9}", format!("{state}}}"));
+    refused("path = \"e\u{301}\"", 11, "acme/net");
     let saved = r#"{"version":3,"backend":{"type":"local","config":{"path":"plain"}}}"#;
     scene.cx.write(".terraform/terraform.tfstate", saved);
     refused("", 11, "acme/net");
