@@ -84,7 +84,7 @@ impl Refusal {
             Self::Full => "the bucket is full",
             Self::Failing => "the server has a problem",
             Self::Name => "it has an object whose name is not a path, such as `a//b` or `../a`",
-            Self::Other => "the server refuses the request; `-v` prints its answer",
+            Self::Other => "the request failed; `-v` prints why",
         }
     }
 
@@ -116,7 +116,7 @@ pub(super) fn fault(
     place: &Path,
     error: &object_store::Error,
 ) -> DiskError {
-    log::info!("{error}");
+    log::info!("{}", loggable(error));
     let of_system = match Refusal::of(error) {
         Refusal::Missing => io::ErrorKind::NotFound,
         Refusal::Denied | Refusal::Unknown => io::ErrorKind::PermissionDenied,
@@ -158,12 +158,23 @@ pub(super) fn setup_fault(
     error: &object_store::Error,
 ) -> DiskError {
     let cause = error.source().map_or_else(|| error.to_string(), ToString::to_string);
-    // A variable for the path of a key may contain the key itself, and errors about a key file quote it.
-    let cause =
-        cause.split_once(['{', '"']).map_or(cause.clone(), |(start, _)| format!("{start}***"));
+    let cause = without_quotation(&cause);
     let message = format!("its settings in the environment cannot be used: {cause}");
     let advice = ExitCode::Authentication.hint(kind.credentials_hint());
     DiskError::on("open", place)(io::Error::other(RemoteFault { message, advice }))
+}
+
+/// The connector has masked answers with an error status, but not those that the library cannot parse.
+fn loggable(error: &object_store::Error) -> String {
+    let text = error.to_string();
+    let shown = without_quotation(&text);
+    if status(&shown).is_some() { text } else { shown }
+}
+
+/// Errors quote a key file or an answer with credentials that they cannot parse. A variable for the path of
+/// a key may contain the key itself.
+fn without_quotation(text: &str) -> String {
+    text.split_once(['{', '"']).map_or_else(|| text.to_owned(), |(start, _)| format!("{start}***"))
 }
 
 /// Whether only the object is missing, and not the whole bucket.
@@ -224,5 +235,16 @@ mod tests {
         let error = object_store::Error::Generic { store: "S3", source };
         let error = setup_fault(BucketKind::S3, Path::new("b"), &error);
         assert!(with_causes(&error).ends_with("cannot open ***"));
+    }
+
+    #[test]
+    fn answer_that_cannot_be_parsed_is_not_logged() {
+        for (source, expected) in [
+            ("invalid type: string \"status code: 200 hunter2\"", "string ***"),
+            ("status code: 400: {\"error\": 1}", "{\"error\": 1}"),
+        ] {
+            let error = object_store::Error::Generic { store: "S3", source: source.into() };
+            assert!(loggable(&error).ends_with(expected), "{source}");
+        }
     }
 }
