@@ -62,6 +62,10 @@ impl Workspace {
     }
 }
 
+const PART_OF_NAME: ModuleFetchError = ModuleFetchError::BadGitSource {
+    what: "one of your `url.*.insteadOf` settings matches only part of a name in its URL; end that setting with `/`",
+};
+
 impl UserSettings {
     fn entries(&self) -> impl DoubleEndedIterator<Item = (&str, &str)> {
         self.0.split('\0').filter_map(|entry| entry.split_once('\n'))
@@ -96,9 +100,7 @@ impl UserSettings {
         };
         let ends_name = rest.is_empty() || rest == ".git" || rest.starts_with(['/', ':']);
         if !ends_name && !prefix.ends_with(['/', ':', '@']) {
-            return Err(ModuleFetchError::BadGitSource {
-                what: "one of your `url.*.insteadOf` settings matches only part of a name in its URL; end that setting with `/`",
-            });
+            return Err(PART_OF_NAME);
         }
         // This form names the program that git would use for the URL anyway.
         let url = base.strip_prefix("https::").or_else(|| base.strip_prefix("http::"));
@@ -111,6 +113,10 @@ impl UserSettings {
         if !login.is_empty() {
             // Git would pass a login that cannot be taken out of the address as an argument.
             without_login(&address)?;
+        }
+        let host = |text: &str| Some(Url::parse(text).ok()?.host()?.to_owned());
+        if host(&base).is_some_and(|named| Some(named) != host(&address)) {
+            return Err(PART_OF_NAME);
         }
         let server = |text: &str| place_of(&Url::parse(text).ok()?);
         let names_server = server(&base) == server(&address);
@@ -156,6 +162,19 @@ mod tests {
         ] {
             let settings = UserSettings(format!("url.x.insteadof\n{prefix}\0"));
             assert_eq!(settings.replace(address).is_err(), expected, "{prefix} {address}");
+        }
+    }
+
+    #[test]
+    fn an_address_cannot_continue_the_host_of_a_replacement() {
+        for (prefix, rest, is_refused) in [
+            ("git@git.example", ":x@evil.example/a", true),
+            ("git@git.example:", ".evil.example/a", true),
+            ("git@git.example:", "/a", false),
+        ] {
+            let settings =
+                UserSettings(format!("url.https://ci:pw@git.example.insteadof\n{prefix}\0"));
+            assert_eq!(settings.replace(&format!("{prefix}{rest}")).is_err(), is_refused, "{rest}");
         }
     }
 
