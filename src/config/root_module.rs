@@ -9,7 +9,7 @@ use crate::address::{Tool, clean_path};
 use crate::config::checkout::{own_repository, repository};
 use crate::config::clean_dir::clean_dir;
 use crate::config::scan::StatePlace;
-use crate::config::state::STATE_FILE;
+use crate::config::state::{STATE_FILE, StateError};
 use crate::config::static_files::{add_values_of_files, add_values_of_named_file};
 use crate::config::values::{Files, Given, Inputs, Withheld};
 use crate::config::{
@@ -209,29 +209,50 @@ impl RootModule {
         }
     }
 
-    /// The state file of the selected workspace, where the tools look for it. The workspace `..`
-    /// leads to the state of the default one. `None` if the file is not in the repository, or if
-    /// the workspace is unknown.
-    pub fn state_file(&self, place: &StatePlace) -> Option<PathBuf> {
-        let StatePlace::Local { path, workspace_dir } = place else {
-            return None;
+    /// The workspaces whose state `init` may read. With a backend, it replaces a selected one that does
+    /// not exist.
+    fn workspaces(&self, dir: &str, has_backend: bool) -> Result<Vec<String>, StateError> {
+        let unknown = |_| StateError::Workspace { path: self.data_dir.join(WORKSPACE_FILE).into() };
+        let name = self.workspace().map_err(unknown)?;
+        let dir = self.dir.join(dir);
+        let exists = || {
+            disk::file_names(&dir).is_ok_and(|names| names.contains(&name))
+                && dir.join(&name).symlink_metadata().is_ok_and(|it| it.is_dir())
+        };
+        let is_replaced = has_backend && self.workspace.is_none() && !exists();
+        let default =
+            (is_replaced && name != DEFAULT_WORKSPACE).then(|| DEFAULT_WORKSPACE.to_owned());
+        Ok([name].into_iter().chain(default).collect())
+    }
+
+    /// The state files that the tools may read with this `backend`. The workspace `..` leads to the state of the
+    /// default one. `None` if a file is not in the repository.
+    pub fn state_files(
+        &self,
+        backend: Option<&StatePlace>,
+    ) -> Result<Vec<Option<PathBuf>>, StateError> {
+        let usual = StatePlace::default();
+        let StatePlace::Local { path, workspace_dir } = backend.unwrap_or(&usual) else {
+            return Ok(vec![None]);
         };
         // The tools normalise all strings in a configuration.
         let named = |text: &Option<String>, usual: &str| -> String {
             text.as_deref().filter(|it| !it.is_empty()).unwrap_or(usual).nfc().collect()
         };
-        let path = match self.workspace().ok()?.as_str() {
-            DEFAULT_WORKSPACE => named(path, STATE_FILE),
-            name => {
-                let dir = named(workspace_dir, WORKSPACES_DIR);
-                clean_path(&format!("{dir}/{name}/{STATE_FILE}"))
-            }
+        let dir = named(workspace_dir, WORKSPACES_DIR);
+        let file = |name: &String| match name.as_str() {
+            DEFAULT_WORKSPACE => self.in_repository(&named(path, STATE_FILE)),
+            name => self.in_repository(&clean_path(&format!("{dir}/{name}/{STATE_FILE}"))),
         };
-        let file = self.dir.join(&path);
-        // A path from outside can lead back in, and one through `/proc` may do so for the tools.
+        Ok(self.workspaces(&dir, backend.is_some())?.iter().map(file).collect())
+    }
+
+    /// A path from outside can lead back in, and one through `/proc` may do so for the tools.
+    fn in_repository(&self, path: &str) -> Option<PathBuf> {
+        let file = self.dir.join(path);
         let leads_in =
             || Way::of(&file).map_or(true, |way| way.target.starts_with(self.repository.dir()));
-        (self.repository.names(&self.dir, &path) || leads_in()).then_some(file)
+        (self.repository.names(&self.dir, path) || leads_in()).then_some(file)
     }
 }
 
@@ -294,7 +315,9 @@ mod tests {
     fn state_file(dir: &Path, pairs: &[(&str, &str)]) -> PathBuf {
         let pairs = pairs.iter().map(|&(name, value)| (name.to_owned(), value.to_owned()));
         let state = RootModule::new(dir, &pairs.collect(), ToolChoice::named(Tool::Terraform))
-            .state_file(&StatePlace::default())
+            .state_files(None)
+            .unwrap()
+            .remove(0)
             .unwrap();
         state.strip_prefix(dir).unwrap().to_owned()
     }
@@ -386,6 +409,6 @@ mod tests {
         std::fs::write(dir.path().join("secret"), "hunter2").unwrap();
         std::os::unix::fs::symlink("../secret", &file).unwrap();
         assert_eq!(root.inputs().workspace, Err(Withheld::Workspace { file }));
-        assert_eq!(root.state_file(&StatePlace::default()), None);
+        root.state_files(None).unwrap_err();
     }
 }

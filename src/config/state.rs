@@ -76,6 +76,8 @@ impl StateAddresses {
 pub enum StateError {
     #[error("cannot read the state file `{}`", path.display())]
     Unreadable { path: PathBuf, source: BoundaryError },
+    #[error("cannot find the state, because `{}` is a link or names no workspace", path.display())]
+    Workspace { path: PathBuf },
     #[error(transparent)]
     Backend(#[from] DiskError),
     #[error("the state file `{}` is invalid", path.display())]
@@ -88,6 +90,7 @@ impl Failure for StateError {
     fn advice(&self) -> Advice {
         match self {
             Self::Unreadable { .. } => ExitCode::Local.into(),
+            Self::Workspace { .. } => ExitCode::Local.hint("remove it, or set `TF_WORKSPACE`"),
             Self::Backend(error) => error.advice(),
             Self::Broken { path, .. } | Self::Address { path, .. } => ExitCode::Local.hint(format!(
                 "restore `{0}` from a backup, e.g. `{0}.backup`, or move it elsewhere if it is not needed",
@@ -98,6 +101,9 @@ impl Failure for StateError {
 }
 
 const CURRENT_VERSION: i64 = 4;
+
+/// How many characters of an invalid address are printed.
+const SHOWN: usize = 200;
 
 /// A stranger's state can have any number of legacy addresses, and each warning names the file.
 const MOST_WARNINGS: usize = 100;
@@ -136,7 +142,8 @@ pub fn providers_in_state(
             path.display()
         )));
     }
-    if state.member("encrypted_data").map_err(broken)?.is_some() {
+    let has = |name| state.member(name).map(|it| it.is_some()).map_err(broken);
+    if has("encrypted_data")? && !has("resources")? {
         return Ok(only_warning(format!(
             "`{}` is encrypted, so its providers are unknown",
             path.display()
@@ -197,7 +204,10 @@ fn collect(
 ) -> Result<StateProviders, StateError> {
     let (mut providers, mut warnings) = (BTreeSet::new(), Vec::new());
     for text in texts {
-        let invalid = || StateError::Address { path: path.to_owned(), text: text.clone() };
+        let invalid = || StateError::Address {
+            path: path.to_owned(),
+            text: text.chars().take(SHOWN).collect(),
+        };
         let config = after_modules(text).ok_or_else(invalid)?;
         let source = if config.starts_with("provider.") {
             None

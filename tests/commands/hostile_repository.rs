@@ -321,6 +321,10 @@ fn a_state_is_read_as_the_tools_would_find_it() {
     if cfg!(target_os = "linux") {
         refused("path = \"/proc/self/cwd/plain\"", 1, "/proc");
     }
+    scene.cx.write("odd", format!(r#"{state},"encrypted_data":1}}"#));
+    refused("path = \"odd\"", 11, "acme/net");
+    // `init` replaces a workspace that does not exist.
+    scene.cx.write(".terraform/environment", "missing");
     scene.cx.write("\u{e9}", format!("{state}}}"));
     refused("path = \"e\u{301}\"", 11, "acme/net");
     let saved = r#"{"version":3,"backend":{"type":"local","config":{"path":"plain"}}}"#;

@@ -10,7 +10,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use crate::address::{Hostname, ProviderAddr};
-use crate::config::scan::StatePlace;
 use crate::config::{
     CallPlace, ModuleFailure, ModuleProblem, ModuleWalk, OpenCall, RootModule, providers_in_state,
     saved_state_place,
@@ -150,11 +149,14 @@ pub(in crate::ops) fn requirements_of_tree(
     reporter: &dyn Reporter,
 ) -> Result<RootRequirements, OpError> {
     let root_scan = walk.modules.get("").map(|root| &root.scan);
-    let place = root_scan.and_then(|scan| scan.declared.state.clone()).unwrap_or_default();
+    let place = root_scan.and_then(|scan| scan.declared.state.clone());
     let mut required = requirements_of_calls(walk, completeness, root, reporter)?;
-    let saved = saved_state_place(&root.data_dir)?.filter(|saved| *saved != place);
-    for place in saved.iter().chain([&place]) {
-        add_state(&mut required, place, root, reporter)?;
+    let mut states = BTreeSet::from_iter(root.state_files(place.as_ref())?);
+    if let Some(saved) = saved_state_place(&root.data_dir)? {
+        states.extend(root.state_files(Some(&saved))?);
+    }
+    for state in states {
+        add_state(&mut required, state, root, reporter)?;
     }
     Ok(required)
 }
@@ -198,11 +200,11 @@ pub(in crate::ops) fn requirements_of_calls(
 /// State in a remote backend is not read, so the providers that only it uses stay unknown.
 fn add_state(
     required: &mut RootRequirements,
-    place: &StatePlace,
+    path: Option<PathBuf>,
     root: &RootModule,
     reporter: &dyn Reporter,
 ) -> Result<(), OpError> {
-    let Some(path) = root.state_file(place) else {
+    let Some(path) = path else {
         required.is_complete = false;
         return Ok(());
     };
