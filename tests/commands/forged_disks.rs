@@ -151,6 +151,16 @@ fn repository_of_a_new_host_needs_consent_and_that_of_a_known_one_is_named() {
     scene.run(["mirror", "--to", "disk", "--root", "root"]).expect_code(0);
     let outcome = bring(&scene, &[]).expect_code(0);
     assert!(outcome.stderr.contains("https://git.example.test/inner"), "{outcome}");
+    // So are one without an address, and one that only gets a tag.
+    let repositories = scene.cx.work().join("disk/git/git.example.test");
+    copy(&repositories.join("inner.git"), &repositories.join("planted.git"));
+    fs::remove_file(repositories.join("planted.git/evidence.json")).unwrap();
+    git(&scene.cx.path("inner"), &["tag", "v2"]);
+    scene.run(["mirror", "--to", "disk", "--root", "root"]).expect_code(0);
+    let outcome = bring(&scene, &[]).expect_code(0);
+    for name in ["planted.git`", "https://git.example.test/inner`"] {
+        assert!(outcome.stderr.contains(name), "{outcome}");
+    }
 }
 
 #[test]

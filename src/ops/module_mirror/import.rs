@@ -407,37 +407,42 @@ impl Import<'_> {
                 "`{place}`: the disk would change `{name}`, which the mirror knows otherwise; the mirror keeps what it has"
             ));
         }
-        self.note_repository(place, &evidence).await?;
+        let is_new = self.note_repository(place, &evidence).await?;
+        if is_new || update.change == RepositoryChange::Fetched {
+            let name =
+                evidence.sources.first().map_or(place.to_string(), |it| format!("git::{it}"));
+            self.packages.reporter.note(&format!("mirrored `{name}`"));
+        }
         Ok(match update.change {
             RepositoryChange::Fetched => Action::Mirrored,
             RepositoryChange::Kept => Action::Kept,
         })
     }
 
-    /// Records the address of a repository, and names it if it is new. Without an address, nothing proves
-    /// the digest that the disk has for it.
+    /// Records the address of a repository, and returns whether it is new. Without an address, nothing
+    /// proves the digest that the disk has for it.
     async fn note_repository(
         &self,
         place: &PackagePlace,
         evidence: &ModuleEvidence,
-    ) -> Result<(), ModuleMirrorError> {
+    ) -> Result<bool, ModuleMirrorError> {
         let (Some(url), Some(asked)) = (evidence.sources.first(), evidence.asked) else {
-            return Ok(());
+            return Ok(false);
         };
         let (_turn, lock) = self.packages.lock().await?;
         let dir = self.packages.store.repository(place);
         self.packages.look_again(dir.clone()).await?;
         let known = self.packages.evidence_in(&dir).await?;
         expect_asked(&known, evidence, place)?;
-        if !known.knows(Some(url), asked) {
+        let is_new = !known.knows(Some(url), asked);
+        if is_new {
             let noted = (place.clone(), url.clone());
             let note = move |store: &ModuleMirror| {
                 store.note_repository(&lock, &noted.0, Some(&noted.1), asked)
             };
             self.packages.in_store(note).await?;
-            self.packages.reporter.note(&format!("mirrored `git::{url}`"));
         }
-        Ok(())
+        Ok(is_new)
     }
 
     /// The disk's evidence in the directory of a module's version or of a repository.
