@@ -46,7 +46,7 @@ async fn answer_within(
 ) -> io::Result<Answer> {
     let answer = tokio::time::timeout(limit, answer(command, input)).await;
     answer.unwrap_or_else(|_| {
-        let message = format!("it did not answer within {} seconds", limit.as_secs());
+        let message = format!("it did not finish its answer within {} seconds", limit.as_secs());
         Err(io::Error::new(io::ErrorKind::TimedOut, message))
     })
 }

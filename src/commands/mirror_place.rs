@@ -13,7 +13,7 @@ use crate::commands::error::{CommandError, start_of};
 use crate::config::{
     CliConfig, Environment, Patience, home_dir, temp_dir, variables_of_aws_profile,
 };
-use crate::disk::{DiskError, FileTree, RootedPath};
+use crate::disk::{DiskError, FileTree, RootedPath, Way};
 use crate::http::{Client, RetryPolicy};
 use crate::ops::OpError;
 use crate::registry::OciRegistry;
@@ -121,7 +121,15 @@ impl Context<'_> {
         if text.contains("://") {
             return Ok(MirrorStore::in_tree(self.trees.tree(&text, &self.http()?)?));
         }
-        Ok(MirrorStore::new(self.path(place)))
+        let (dir, temporary) = (self.path(place), temp_dir(self.environment));
+        let real = |path: &Path| Way::of(path).map_or_else(|_| path.to_owned(), |way| way.target);
+        if real(&temporary).starts_with(real(&dir)) {
+            let error =
+                format!("the temporary directory `{}` is in the mirror", temporary.display());
+            let hint = "temporary files can contain secrets; set `TMPDIR` to another directory";
+            return Err(CommandError::usage(error, hint));
+        }
+        Ok(MirrorStore::new(dir))
     }
 
     /// The mirror that an argument names. Fails if it does not exist.

@@ -379,6 +379,9 @@ fn a_repository_whose_trees_repeat_is_refused_before_a_file_is_written() {
         let words = "the repository exceeds 100000 files and directories";
         assert!(outcome.stderr.contains(words), "{outcome}");
     }
+    // The tools would check the default branch out first.
+    scene.root("a", [("x", &repository.source("?ref=v1"))]);
+    scene.install("a", []).expect_code(10);
     assert!(!scene.installed("a", "x").exists());
 }
 
@@ -722,4 +725,15 @@ fn index_of_a_server_gives_a_commit_no_other_files() {
     for outcome in [scene.install("a", []), mirror(&scene, &[])] {
         assert!(matches!(outcome.code, 10 | 13), "{outcome}");
     }
+}
+
+#[test]
+fn temporary_directory_cannot_be_in_the_mirror() {
+    let mut scene = ModuleScene::new();
+    scene.root("a", []);
+    let link = scene.scene.cx.path("link");
+    symlink(scene.scene.cx.work().join("mirror/tmp"), &link).unwrap();
+    scene.scene.cx.env("TMPDIR", link);
+    let outcome = mirror(&scene, &[]).expect_code(2);
+    assert!(outcome.stderr.contains("is in the mirror"), "{outcome}");
 }

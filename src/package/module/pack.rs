@@ -325,7 +325,8 @@ mod tests {
                 symlink(format!("../d{}", number + 1), dir.join(name)).unwrap();
             }
         }
-        let result = pack_module(root.path(), io::sink(), ModuleLimits::default());
+        let limits = ModuleLimits { entries: 1000, ..ModuleLimits::default() };
+        let result = pack_module(root.path(), io::sink(), limits);
         assert!(matches!(result, Err(ModulePackError::TooManyFiles(_))));
     }
 

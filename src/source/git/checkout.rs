@@ -2,7 +2,7 @@
 //!
 //! The repository may be untrusted. Attacks and answers:
 //! - *Repeated trees that turn a few kilobytes into millions of files*: files are counted before
-//!   the first one is written.
+//!   the first one is written. So are those of the default branch, if the tools check it out first.
 //! - *Attributes that make git write many times what is stored* (`ident`, `working-tree-encoding`,
 //!   filters of the user): the attributes must apply, since `terraform` and `tofu` apply them, too.
 //!   So files are also counted while git writes them.
@@ -95,7 +95,7 @@ impl Checkout {
     pub fn new(source: GitSource, dest: &RootedPath, limits: ModuleLimits) -> Self {
         Self {
             dest: dest.to_owned(),
-            count: Count { limits, entries: 0, bytes: 0 },
+            count: Count::new(limits),
             open: vec![CheckoutPart::of(source)],
             parts: 0,
         }
@@ -112,12 +112,9 @@ impl Checkout {
         repository: Repository,
         commit: &CommitId,
     ) -> Result<(), ModuleFetchError> {
-        let mut tree = Tree::new(&mut self.count);
+        let Tree { submodules, has_names, .. } =
+            Tree::read(&repository, commit, &mut self.count).await?;
         let name = commit.to_string();
-        let list = ["ls-tree", "-r", "-t", "-l", "-z", "--full-tree", &name];
-        let mut take = |piece: &[u8]| tree.take(piece);
-        repository.workspace.stream(&list, &mut take).await?;
-        let Tree { submodules, has_names, .. } = tree;
         let dir = self.directory_of(part.place.clone()).await?;
         let arguments = ["read-tree", "--reset", "-u", &name];
         self.write(&repository.workspace, &dir, &arguments, Input::Nothing).await?;
@@ -149,7 +146,11 @@ impl Checkout {
         source: &GitSource,
         commit: &CommitId,
     ) -> Result<(), ModuleFetchError> {
-        let Some(paths) = repository.stage_kept_files(commit).await? else {
+        let Some(head) = repository.head_commit().await?.filter(|head| head != commit) else {
+            return Ok(());
+        };
+        Tree::read(repository, &head, &mut Count::new(self.count.limits)).await?;
+        let Some(paths) = repository.stage_kept_files(&head, commit).await? else {
             return Ok(());
         };
         let (kept, written) = (repository.workspace.repository().join(KEPT), self.dest.clone());
@@ -249,6 +250,18 @@ impl<'c> Tree<'c> {
         Self { count, rest: Vec::new(), submodules: Vec::new(), has_names: false }
     }
 
+    /// Fails as soon as the entries exceed the limits.
+    async fn read(
+        repository: &Repository,
+        commit: &CommitId,
+        count: &'c mut Count,
+    ) -> Result<Self, ModuleFetchError> {
+        let mut tree = Self::new(count);
+        let list = ["ls-tree", "-r", "-t", "-l", "-z", "--full-tree", &commit.to_string()];
+        repository.workspace.stream(&list, &mut |piece: &[u8]| tree.take(piece)).await?;
+        Ok(tree)
+    }
+
     fn take(&mut self, piece: &[u8]) -> Result<(), ModuleFetchError> {
         let mut parts = piece.split(|byte| *byte == 0).peekable();
         while let Some(part) = parts.next() {
@@ -286,6 +299,10 @@ impl<'c> Tree<'c> {
 }
 
 impl Count {
+    fn new(limits: ModuleLimits) -> Self {
+        Self { limits, entries: 0, bytes: 0 }
+    }
+
     fn add(&mut self, bytes: Option<u64>) -> Result<(), ModuleFetchError> {
         self.entries += 1;
         self.bytes = self.bytes.saturating_add(bytes.unwrap_or_default());
@@ -311,7 +328,7 @@ mod tests {
     const COMMIT: &str = "1111111111111111111111111111111111111111";
 
     fn submodules(pieces: &[&str], limits: ModuleLimits) -> Option<Vec<(String, CommitId)>> {
-        let mut count = Count { limits, entries: 0, bytes: 0 };
+        let mut count = Count::new(limits);
         let mut tree = Tree::new(&mut count);
         pieces.iter().try_for_each(|piece| tree.take(piece.as_bytes())).ok()?;
         Some(tree.submodules)

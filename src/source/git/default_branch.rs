@@ -35,16 +35,14 @@ const ATTRIBUTES: &str = ":(glob,icase)**/.gitattributes";
 const NAMES_REWRITING: &str = "-G[^a-z]ident([^a-z]|$)|working-tree-encoding";
 
 impl Repository {
-    /// Finds the files of `commit` that the tools would keep as the attributes of the default branch have made
-    /// them. Returns their paths, each followed by a NUL byte, and puts that branch into the index. `None` if the
+    /// Finds the files of `commit` that the tools would keep as the attributes of the default branch `head`
+    /// have made them. Returns their paths, each followed by a NUL byte, and puts that branch into the index. `None` if the
     /// attributes are the same.
     pub(super) async fn stage_kept_files(
         &self,
+        head: &CommitId,
         commit: &CommitId,
     ) -> Result<Option<Vec<u8>>, ModuleFetchError> {
-        let Some(head) = self.head_commit().await?.filter(|head| head != commit) else {
-            return Ok(None);
-        };
         let (head, commit) = (head.to_string(), commit.to_string());
         if self.changed_attributes("--raw", &head, &commit).await?.is_empty() {
             return Ok(None);
