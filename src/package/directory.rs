@@ -103,12 +103,13 @@ impl UnpackedPackage {
     }
 
     /// Compares the directory with the hashes that a lock file holds for this version. `zh:` hashes
-    /// are ignored: they are hashes of archives.
+    /// are hashes of archives. They are ignored, unless others can change the directory.
     pub fn matches_any(&self, locked: &[PackageHash]) -> LockMatch {
         if locked.contains(&self.h1) {
             return LockMatch::Fits;
         }
-        if locked.iter().any(|hash| hash.scheme() == HashScheme::H1) {
+        let has = |scheme| locked.iter().any(|hash| hash.scheme() == scheme);
+        if has(HashScheme::H1) || (self.is_shared && has(HashScheme::Zh)) {
             return LockMatch::Differs { got: vec![self.h1.clone()] };
         }
         LockMatch::NothingToCompare
@@ -139,6 +140,18 @@ mod tests {
         assert!(matches!(refused, UnpackedPackageError::NoExecutable { .. }));
         std::fs::write(root.path().join("terraform-provider-net_v1.0.0"), "").unwrap();
         assert!(examine().is_ok());
+    }
+
+    #[test]
+    fn directory_of_others_does_not_pass_for_a_locked_archive() {
+        let root = tempfile::tempdir().unwrap();
+        std::fs::write(root.path().join("terraform-provider-net"), "").unwrap();
+        let package = UnpackedPackage::examine(id(), root.path().to_owned()).unwrap();
+        let locked = [PackageHash::zh(crate::hash::Sha256Digest::of(b""))];
+        for is_shared in [false, true] {
+            let found = UnpackedPackage { is_shared, ..package.clone() }.matches_any(&locked);
+            assert_eq!(matches!(found, LockMatch::Differs { .. }), is_shared);
+        }
     }
 
     #[cfg(unix)]
