@@ -84,10 +84,14 @@ pub(super) fn expect_asked(
     if known.asked.is_none() || known.asked == evidence.asked {
         return Ok(());
     }
+    let named = |it: &ModuleEvidence| match &it.sources[..] {
+        [] => "an unknown address".to_owned(),
+        sources => sources.join("`, `"),
+    };
     Err(ModuleMirrorError::Taken {
         place: place.to_string(),
-        asked: evidence.sources.join("`, `"),
-        kept: known.sources.join("`, `"),
+        asked: named(evidence),
+        kept: named(known),
     })
 }
 

@@ -45,7 +45,7 @@ pub enum ModuleMirrorError {
     #[error("the disk's evidence about it {problem}")]
     Impossible { problem: &'static str },
     /// From a disk.
-    #[error("the mirror has no modules of this kind from `{host}` yet")]
+    #[error("the mirror does not replace `{host}` for such modules yet")]
     NewHost { host: String },
     /// From a disk.
     #[error("for clients it is the same version as {known}, which this mirror has or denies")]
@@ -101,7 +101,7 @@ impl Failure for ModuleMirrorError {
             Self::Impossible { .. } => ExitCode::Verification
                 .hint("check the mirror that the disk comes from with `provender verify --mirror DIR`, and copy it again"),
             Self::OtherRefs { place, .. } => ExitCode::Verification.hint(format!(
-                "find out which is right; to take what the disk has, delete `{}` first",
+                "find out which is right; to take what the disk has, delete `{}` first, and add `--allow-host` if it is the only repository of its host",
                 place.display()
             )),
             Self::SameVersion { .. } => ExitCode::Verification

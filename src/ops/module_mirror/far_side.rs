@@ -93,7 +93,8 @@ async fn look_again(
 /// The settings that a mirror should have.
 #[derive(Default)]
 struct NextFarSide {
-    url: Option<Url>,
+    /// The address of the mirror, as described to the user.
+    server: Option<String>,
     /// Where `tofu` finds the providers of an OCI registry, if that is new.
     template: Option<String>,
     /// Servers of archives with the name of the mirror's own server.
@@ -135,7 +136,7 @@ fn next_far_side(
     }
     let foreign = (readme == Readme::Foreign).then(|| tree.place(Path::new(README_NAME)));
     Ok(Some(NextFarSide {
-        url: Some(far.settings.url),
+        server: Some(described(&far.settings)),
         template: None,
         conflicting,
         changed,
@@ -220,11 +221,11 @@ impl NextFarSide {
                 server.name()
             ));
         }
-        if let Some(url) = self.url.as_ref().filter(|_| self.is_kept)
+        if let Some(server) = self.server.as_ref().filter(|_| self.is_kept)
             && self.changed.iter().any(|(path, _)| path.starts_with(CLIENT_DIR))
         {
             reporter.note(&format!(
-                "updated the settings in `client`, which point to `{url}`; `--served-at` changes that address",
+                "updated the settings in `client`, which point to {server}; `--served-at` changes that address",
             ));
         }
         if let Some(readme) = &self.foreign {
@@ -287,13 +288,15 @@ pub(in crate::ops) fn check_far_side(
     Ok(FarSideState { notes: notes(known, &far), leaving, changed, stray })
 }
 
+fn described(FarSideSettings { url, ca_file }: &FarSideSettings) -> String {
+    let certificates = ca_file.as_ref().map(|file| format!(", with the certificates in `{file}`"));
+    format!("`{url}`{}", certificates.unwrap_or_default())
+}
+
 /// What the owner of the mirror has to confirm, as only they can know it.
 fn notes(settings: Option<FarSideSettings>, far: &FarSide) -> Vec<String> {
-    let server = settings.map(|FarSideSettings { url, ca_file }| {
-        let certificates = ca_file.map(|file| format!(", with the certificates in `{file}`"));
-        let certificates = certificates.unwrap_or_default();
-        format!("the settings in `client` point the tools to `{url}`{certificates}")
-    });
+    let server = settings
+        .map(|it| format!("the settings in `client` point the tools to {}", described(&it)));
     let registries = far.registries.iter().filter_map(|(host, providers)| {
         let path = providers.as_ref().filter(|path| path.to_string() != USUAL_PROVIDERS)?;
         Some(format!(

@@ -404,19 +404,16 @@ impl Import<'_> {
         }
         for name in refused {
             self.packages.reporter.warning(&format!(
-                "`{place}`: the disk would change `{name}`, which the mirror knows otherwise; the mirror keeps what it has"
+                "`{place}`: the disk would change `{name}`, but clients keep getting what the mirror has; run with `--check` to see how to accept the change"
             ));
         }
         let is_new = self.note_repository(place, &evidence).await?;
-        if is_new || update.change == RepositoryChange::Fetched {
-            let name =
-                evidence.sources.first().map_or(place.to_string(), |it| format!("git::{it}"));
-            self.packages.reporter.note(&format!("mirrored `{name}`"));
+        if !is_new && update.change == RepositoryChange::Kept {
+            return Ok(Action::Kept);
         }
-        Ok(match update.change {
-            RepositoryChange::Fetched => Action::Mirrored,
-            RepositoryChange::Kept => Action::Kept,
-        })
+        let name = evidence.sources.first().map_or(place.to_string(), |it| format!("git::{it}"));
+        self.packages.reporter.note(&format!("mirrored `{name}`"));
+        Ok(Action::Mirrored)
     }
 
     /// Records the address of a repository, and returns whether it is new. Without an address, nothing
