@@ -141,6 +141,8 @@ pub enum OpError {
         changes: Vec<String>,
         /// The providers whose locked version the configuration no longer allows.
         outdated: Vec<String>,
+        /// Whether the state needs a provider that is not locked.
+        is_for_state: bool,
     },
     /// The publisher has replaced the release.
     #[error(
@@ -514,6 +516,8 @@ impl Failure for OpError {
                 .hint("run `provender lock` without addresses to lock all that is required"),
             Self::Replaced { .. } => ExitCode::Verification
                 .hint("ask the publisher whether the release was replaced, before anyone installs it"),
+            Self::LockDiffers { is_for_state: true, .. } => ExitCode::Difference
+                .hint("the local state needs a provider that the configuration does not require; add it to `required_providers` and run `provender lock`"),
             Self::LockDiffers { outdated, .. } if outdated.is_empty() => ExitCode::Difference
                 .hint("run `provender lock`, with `--platform` if several are locked, then commit the lock files"),
             Self::LockDiffers { outdated, .. } => ExitCode::Difference.hint(format!(

@@ -317,6 +317,9 @@ fn a_state_is_read_as_the_tools_would_find_it() {
     };
     scene.cx.write("twice", format!(r#"{state},"Resources":[{{}}]}}"#));
     refused("path = \"twice\"", 1, "`resources` appears more than once");
+    for path in ["1e40", "\"$${p}\""] {
+        refused(&format!("path = {path}"), 0, "is not a plain string");
+    }
     scene.cx.write("plain", format!("{state}}}"));
     if cfg!(target_os = "linux") {
         refused("path = \"/proc/self/cwd/plain\"", 1, "/proc");
@@ -329,7 +332,7 @@ fn a_state_is_read_as_the_tools_would_find_it() {
     refused("path = \"e\u{301}\"", 11, "acme/net");
     let saved = r#"{"version":3,"backend":{"type":"local","config":{"path":"plain"}}}"#;
     scene.cx.write(".terraform/terraform.tfstate", saved);
-    refused("", 11, "acme/net");
+    refused("", 11, "hint: the local state needs a provider");
 }
 
 #[test]

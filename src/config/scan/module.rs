@@ -195,6 +195,8 @@ fn declare(variable: &mut Variable, block: &Content) {
 pub enum StatePlace {
     /// On this disk, in files that a `backend "local"` block may specify.
     Local { path: Option<String>, workspace_dir: Option<String> },
+    /// On this disk, at a path that the tools have to compute.
+    Unknown,
     /// In another backend or service.
     Elsewhere,
 }
@@ -211,8 +213,18 @@ fn state_place(content: &Content) -> Option<StatePlace> {
     if keeper.labels != ["local"] {
         return Some(StatePlace::Elsewhere);
     }
-    let text = |name| keeper.content.attribute(name).and_then(|it| it.value.as_text());
-    Some(StatePlace::Local { path: text("path"), workspace_dir: text("workspace_dir") })
+    // `tofu` reads strings in JSON as templates, and numbers have many spellings.
+    let plain = |name| match keeper.content.attribute(name).map(|it| &it.value) {
+        None | Some(Value::Null) => Some(None),
+        Some(Value::Text(text)) if !text.contains("${") && !text.contains("%{") => {
+            Some(Some(text.clone()))
+        }
+        Some(_) => None,
+    };
+    Some(match (plain("path"), plain("workspace_dir")) {
+        (Some(path), Some(workspace_dir)) => StatePlace::Local { path, workspace_dir },
+        (None, _) | (_, None) => StatePlace::Unknown,
+    })
 }
 
 fn resource_blocks(content: &Content) -> impl Iterator<Item = &Block> {

@@ -280,7 +280,10 @@ fn refuse_changes(
         return Ok(());
     }
     let outdated = outdated.into_iter().map(|addr| addr.for_display(account.tool())).collect();
-    Err(OpError::LockDiffers { changes, outdated })
+    let mut of_state = account.required.of_state.iter();
+    let is_for_state =
+        of_state.any(|addr| !on_disk.providers.contains_key(addr) && !overridden.contains(addr));
+    Err(OpError::LockDiffers { changes, outdated, is_for_state })
 }
 
 /// The requirements of `root` and its installed modules, with a warning for each other module.

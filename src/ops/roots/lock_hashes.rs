@@ -150,6 +150,7 @@ mod tests {
             is_complete: true,
             failures: Vec::new(),
             not_installed: Vec::new(),
+            of_state: BTreeSet::new(),
             hosts_of_others: BTreeSet::new(),
             places: BTreeMap::new(),
         };

@@ -6,10 +6,12 @@
 //! what seems unused. A module call whose source cannot be evaluated is a failure, but does not
 //! stop the others.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use crate::address::{Hostname, ProviderAddr};
+use crate::config::scan::StatePlace;
 use crate::config::{
     CallPlace, ModuleFailure, ModuleProblem, ModuleWalk, OpenCall, RootModule, providers_in_state,
     saved_state_place,
@@ -26,6 +28,8 @@ pub struct RootRequirements {
     pub requirements: BTreeMap<ProviderAddr, VersionConstraints>,
     /// Where they are required.
     pub places: BTreeMap<ProviderAddr, CallPlace>,
+    /// Those that only the state needs.
+    pub of_state: BTreeSet<ProviderAddr>,
     /// The hosts of registries that only modules of others need.
     pub hosts_of_others: BTreeSet<Hostname>,
     /// The root module's lock file; may not exist.
@@ -151,6 +155,9 @@ pub(in crate::ops) fn requirements_of_tree(
     let root_scan = walk.modules.get("").map(|root| &root.scan);
     let place = root_scan.and_then(|scan| scan.declared.state.clone());
     let mut required = requirements_of_calls(walk, completeness, root, reporter)?;
+    if place == Some(StatePlace::Unknown) {
+        reporter.warning("the path of the local backend is not a plain string, so the providers in its state are unknown");
+    }
     let mut states = BTreeSet::from_iter(root.state_files(place.as_ref())?);
     if let Some(saved) = saved_state_place(&root.data_dir)? {
         states.extend(root.state_files(Some(&saved))?);
@@ -171,6 +178,7 @@ pub(in crate::ops) fn requirements_of_calls(
     let mut required = RootRequirements {
         requirements: walk.requirements(),
         places: walk.places(),
+        of_state: BTreeSet::new(),
         hosts_of_others: walk.hosts_of_others(),
         lock_path: root.dir.join(LOCK_FILE_NAME),
         is_complete: completeness == Completeness::Whole,
@@ -215,7 +223,10 @@ fn add_state(
     for addr in state.providers {
         if !required.requirements.contains_key(&addr) {
             let addr = root.state_addresses.meaning(addr);
-            required.requirements.entry(addr).or_default();
+            if let Entry::Vacant(entry) = required.requirements.entry(addr.clone()) {
+                entry.insert(VersionConstraints::default());
+                required.of_state.insert(addr);
+            }
         }
     }
     Ok(())
