@@ -1,7 +1,8 @@
 //! A lock between processes, on a dedicated file.
 //!
 //! Every process that can open the file can lock it and make the others wait. Only its owner can
-//! therefore open it, unless several users work in the same directory.
+//! therefore open it, unless several users work in the same directory. If another user has
+//! created a file that should be private, it is not waited for.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::path::Path;
@@ -30,7 +31,7 @@ impl FileLock {
         let file = open(path, Lockers::Owner)?;
         let mut on_wait = Some(on_wait);
         for look in 0_usize.. {
-            if let Some(done) = attempt(&file, path)? {
+            if let Some(done) = attempt(&file, path, Lockers::Owner)? {
                 return Ok(Self { _file: done.then_some(file) });
             }
             if IS_STOPPED.load(Ordering::Relaxed) {
@@ -63,7 +64,7 @@ impl FileLock {
 
     fn try_for(path: &RootedPath, lockers: Lockers) -> Result<Option<Self>, DiskError> {
         let file = open(path, lockers)?;
-        Ok(attempt(&file, path)?.map(|done| Self { _file: done.then_some(file) }))
+        Ok(attempt(&file, path, lockers)?.map(|done| Self { _file: done.then_some(file) }))
     }
 }
 
@@ -104,8 +105,14 @@ pub(super) fn open(path: &RootedPath, lockers: Lockers) -> Result<File, DiskErro
 
 /// `Some(true)` if locked, `Some(false)` if the file system does not support locks, `None` if
 /// another process holds the lock.
-fn attempt(file: &File, path: &Path) -> Result<Option<bool>, DiskError> {
-    judged(file.try_lock(), path)
+fn attempt(file: &File, path: &Path, lockers: Lockers) -> Result<Option<bool>, DiskError> {
+    let done = judged(file.try_lock(), path)?;
+    let is_foreign = || file.metadata().is_ok_and(|it| system::is_anothers(&it));
+    if done.is_none() && lockers == Lockers::Owner && is_foreign() {
+        let error = io::Error::other("it is in use, and belongs to another user");
+        return Err(DiskError::on("lock", path)(error));
+    }
+    Ok(done)
 }
 
 /// Interprets the result of an attempt to lock, like [`attempt`].
@@ -157,6 +164,18 @@ mod tests {
             drop(held);
             waiter.join().unwrap().unwrap();
         });
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn private_lock_file_of_another_user_is_not_waited_for() {
+        let root = tempfile::tempdir().unwrap();
+        let path = RootedPath::new(root.path()).join("lock");
+        let _held = FileLock::try_exclusive(&path).unwrap();
+        // Only the administrator can give files away.
+        let is_given = std::os::unix::fs::chown(&path, Some(65533), None).is_ok();
+        assert_eq!(FileLock::try_exclusive(&path).is_err(), is_given);
+        assert!(FileLock::try_exclusive_among_users(&path).unwrap().is_none());
     }
 
     #[cfg(unix)]
