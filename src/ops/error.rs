@@ -516,14 +516,7 @@ impl Failure for OpError {
                 .hint("run `provender lock` without addresses to lock all that is required"),
             Self::Replaced { .. } => ExitCode::Verification
                 .hint("ask the publisher whether the release was replaced, before anyone installs it"),
-            Self::LockDiffers { is_for_state: true, .. } => ExitCode::Difference
-                .hint("the local state needs a provider that the configuration does not require; add it to `required_providers` and run `provender lock`"),
-            Self::LockDiffers { outdated, .. } if outdated.is_empty() => ExitCode::Difference
-                .hint("run `provender lock`, with `--platform` if several are locked, then commit the lock files"),
-            Self::LockDiffers { outdated, .. } => ExitCode::Difference.hint(format!(
-                "run `provender lock --upgrade {}`, then commit the lock file",
-                outdated.join(" ")
-            )),
+            Self::LockDiffers { outdated, is_for_state, .. } => ExitCode::Difference.hint(lock_hint(outdated, *is_for_state)),
             Self::LockOutdated { .. } => ExitCode::Difference
                 .hint("run `provender lock` with the same arguments but without `--check`, then commit the lock file"),
             Self::ModuleLockDiffers { verb: VERB_OF_LOCK, .. } => ExitCode::Difference
@@ -567,6 +560,14 @@ impl Failure for OpError {
 }
 
 const ALL_DENIED_HINT: &str = "the mirror stays as it is: correct the `deny` blocks in the project file, or delete the mirror";
+
+fn lock_hint(outdated: &[String], is_for_state: bool) -> String {
+    match outdated {
+        _ if is_for_state => "the local state needs a provider that the configuration does not require; add it to `required_providers` and run `provender lock`".to_owned(),
+        [] => "run `provender lock`, with `--platform` if several are locked, then commit the lock files".to_owned(),
+        _ => format!("run `provender lock --upgrade {}`, then commit the lock file", outdated.join(" ")),
+    }
+}
 
 fn hide_hint(addr: &str) -> String {
     format!(
