@@ -5,7 +5,7 @@ use std::path::{Component, Path, PathBuf};
 
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::address::{Tool, clean_path};
+use crate::address::{Platform, Tool, clean_path};
 use crate::config::checkout::{own_repository, repository};
 use crate::config::clean_dir::clean_dir;
 use crate::config::scan::StatePlace;
@@ -99,7 +99,9 @@ impl RootModule {
 
     /// Limits a root module in a package or a cache to its own directory.
     fn confined(mut self) -> Self {
-        if self.dir.canonicalize().is_ok_and(|dir| self.repository.is_closed(&dir)) {
+        let is_in_package =
+            |dir: PathBuf| self.repository.is_closed(&dir) || dir.ancestors().any(is_provider);
+        if self.dir.canonicalize().is_ok_and(is_in_package) {
             self.repository = Boundary::of(&self.dir).like(self.repository);
             self.is_own = false;
         }
@@ -256,6 +258,13 @@ impl RootModule {
     }
 }
 
+/// Whether `dir` is an unpacked provider, as in a plugin cache or a mirror: `OS_ARCH` with a plugin in it.
+fn is_provider(dir: &Path) -> bool {
+    let is_plugin = |name: &String| name.starts_with("terraform-provider-");
+    dir.file_name().is_some_and(|name| name.to_string_lossy().parse::<Platform>().is_ok())
+        && disk::file_names(dir).is_ok_and(|names| names.iter().any(is_plugin))
+}
+
 /// A value from the environment variable `variable` or from an option.
 fn given_text(text: &str, given_use: GivenUse, variable: &str) -> Given {
     match given_use {
@@ -347,7 +356,13 @@ mod tests {
     fn root_modules_in_packages_read_nothing_else() {
         let top = tempfile::tempdir().unwrap();
         let top = top.path();
-        for file in [".git/HEAD", "secret", "data/modules/modules.json", "cache/CACHEDIR.TAG"] {
+        for file in [
+            ".git/HEAD",
+            "secret",
+            "data/modules/modules.json",
+            "cache/CACHEDIR.TAG",
+            "plugins/1.0.0/linux_amd64/terraform-provider-net",
+        ] {
             std::fs::create_dir_all(top.join(file).parent().unwrap()).unwrap();
             std::fs::write(top.join(file), "").unwrap();
         }
@@ -355,6 +370,9 @@ mod tests {
             ("app", true),
             ("data/modules/m/examples/basic", false),
             ("cache/x/examples/basic", false),
+            ("plugins/1.0.0/linux_amd64", false),
+            ("plugins/1.0.0/linux_amd64/examples", false),
+            ("plugins/1.0.0/eu_west", true),
             (".terraform-dev/modules/m", false),
         ] {
             let dir = top.join(dir);
