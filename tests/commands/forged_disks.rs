@@ -515,6 +515,23 @@ fn check_confirms_a_short_id_only_if_the_origin_has_its_commit() {
 }
 
 #[test]
+fn branch_on_a_disk_has_to_be_a_commit() {
+    let scene = mirror_modules::scene();
+    let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+    let dir = scene.cx.path("vpc");
+    git(&dir, &["tag", "--message=x", "v2"]);
+    scene.cx.write("root/main.tf", call("vpc", &source));
+    scene.run(["mirror", "--to", "disk", "--root", "root"]).expect_code(0);
+    for object in ["v2", "main^{tree}"] {
+        let object = super::module_scene::git(&dir, &["rev-parse", object]);
+        let names = format!("{object} refs/heads/main\n");
+        scene.cx.write("disk/git/git.example.test/vpc.git/packed-refs", names);
+        let outcome = bring(&scene, &[]).expect_code(10);
+        assert!(outcome.stderr.contains("is not a commit"), "{outcome}");
+    }
+}
+
+#[test]
 fn check_fails_if_a_tag_differs_from_that_on_the_disk() {
     let scene = mirror_modules::scene();
     let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);

@@ -116,6 +116,7 @@ impl GitProgram {
         let refs =
             refs.ok_or(ModuleFetchError::BadGitSource { what: "it has no list of names" })?;
         let repository = from.open(&self.going_on(&Effort::default()), &refs).await?;
+        repository.refuse_branches_without_commit(&refs).await?;
         to.write(&repository, &refs, None, &BTreeSet::new()).await?;
         Ok(refs.any_commit())
     }

@@ -140,6 +140,21 @@ impl Repository {
         Ok(String::from_utf8_lossy(&found).lines().map(|line| line.parse().ok()).collect())
     }
 
+    /// Fails if a branch leads to another kind of object, such as a tag. Every clone would fail.
+    pub(super) async fn refuse_branches_without_commit(
+        &self,
+        refs: &Refs,
+    ) -> Result<(), ModuleFetchError> {
+        let objects = refs.branches();
+        let commits =
+            self.commits_named(&objects.iter().map(String::as_str).collect::<Vec<_>>()).await?;
+        if commits.iter().flatten().map(CommitId::to_string).eq(objects) {
+            return Ok(());
+        }
+        let error = ExitCode::Verification.error("a branch of the repository is not a commit");
+        Err(error.hint("the disk is damaged or was changed; bring a new one").into())
+    }
+
     /// The full names among `refs` that are short ids of other commits than their own. Anyone can make a second
     /// commit with the same short id, and git then takes the name in place of both.
     pub(super) async fn short_ids_of_others(

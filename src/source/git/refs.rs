@@ -260,6 +260,12 @@ impl Refs {
         self.served().filter_map(|(name, target)| Some((short_name(name)?, target.commit())))
     }
 
+    /// The objects of the branches.
+    pub(super) fn branches(&self) -> Vec<String> {
+        let branches = self.named.iter().filter(|(name, _)| name.starts_with(BRANCHES));
+        branches.map(|(_, target)| target.object.to_string()).collect()
+    }
+
     /// The commits that clients get with their history.
     pub(super) fn tips(&self) -> BTreeSet<CommitId> {
         let named = self.served().map(|(_, target)| target.commit().clone());
