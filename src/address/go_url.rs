@@ -76,6 +76,12 @@ pub fn sorted_query(query: &str) -> Option<String> {
     Some(encode_pairs(&pairs))
 }
 
+/// The part of a URL before its query, and the query. A fragment belongs to neither.
+pub fn split_query(url: &str) -> (&str, &str) {
+    let url = url.split_once('#').map_or(url, |(url, _)| url);
+    url.split_once('?').unwrap_or((url, ""))
+}
+
 /// The decoded pairs of a query, in order.
 pub fn query_pairs(query: &str) -> Option<Vec<(String, String)>> {
     let decode = |text: &str| {

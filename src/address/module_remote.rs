@@ -26,6 +26,12 @@ impl RemoteModule {
         if given.subdir.starts_with("../") {
             return Err(ModuleSourceError::SubdirOutside(text.to_owned()));
         }
+        // The rest of a secret would be taken for a directory, and printed. Only `gcs` has a use for a fragment.
+        let address = given.package.split('?').next().unwrap_or_default();
+        let fragment = address.split_once('#').map(|(_, fragment)| fragment);
+        if !given.subdir.is_empty() && fragment.is_some_and(|it| it.parse::<u64>().is_err()) {
+            return Err(ModuleSourceError::SubdirInFragment(text.to_owned()));
+        }
         let detected = full_form(&given.package, tool)?;
         let Split { package, subdir } = module_subdir::split(&detected);
         let subdir = match (subdir.as_str(), given.subdir.as_str()) {
@@ -105,16 +111,12 @@ impl RemoteModule {
 
     /// Whether the source includes a hash that its getter checks: a full commit id or a checksum.
     fn names_its_content(&self) -> bool {
-        let query = self.url().split_once('?').map_or("", |(_, query)| query);
+        let (_, query) = go_url::split_query(self.url());
         let (key, scheme, lengths) = match self.getter().as_str() {
             "git" => ("ref", "", [40, 64]),
             "http" => ("checksum", "sha256:", [64, 64]),
             _ => return false,
         };
-        // Some getters ignore what follows `#`.
-        if self.url().contains('#') {
-            return false;
-        }
         let pairs = query_pairs(query).unwrap_or_default();
         let mut values = pairs.iter().filter(|(of, _)| of == key);
         // If there are two values, the getter may use a different one from the one checked here.
@@ -226,6 +228,18 @@ mod tests {
             ("git@hé.example:a", false),
             ("b.s3.amazonaws.com/a b.zip", false),
             ("www.googleapis.com/storage/v1/b/é.zip", false),
+        ] {
+            assert_eq!(RemoteModule::parse(text, Tool::Terraform).is_ok(), is_accepted, "{text}");
+        }
+    }
+
+    #[test]
+    fn no_subdirectory_is_cut_out_of_a_fragment() {
+        for (text, is_accepted) in [
+            ("https://h/a.zip#key=ab//secret", false),
+            ("git::https://h/a.git#ab//secret?ref=v1", false),
+            ("https://h/a.zip//m?archive=zip#key=ab//secret", true),
+            ("gcs::https://www.googleapis.com/storage/v1/b/a.zip#17//m", true),
         ] {
             assert_eq!(RemoteModule::parse(text, Tool::Terraform).is_ok(), is_accepted, "{text}");
         }

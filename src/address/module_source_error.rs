@@ -12,6 +12,8 @@ pub enum ModuleSourceError {
     Unrecognised(String),
     #[error("module source `{0}` has a subdirectory outside its package")]
     SubdirOutside(String),
+    #[error("module source `{0}` has `//` after `#`")]
+    SubdirInFragment(String),
     #[error("module source `{text}` is malformed; expected {form}")]
     Shorthand { text: String, form: &'static str },
     #[error("module source `{0}` is a short form with unusual characters or an empty query")]
@@ -47,6 +49,9 @@ impl Failure for ModuleSourceError {
             Self::Unrecognised(text) => ExitCode::Usage.hint(unrecognised_hint(text)),
             Self::UnusualShorthand(_) => ExitCode::Usage
                 .hint("write the full URL, such as `git::https://github.com/OWNER/REPOSITORY.git`"),
+            Self::SubdirInFragment(_) => {
+                ExitCode::Usage.hint("remove the fragment, or write its slashes as `%2F`")
+            }
             Self::Host { source, .. } | Self::EncodedHost { source, .. } => source.advice(),
             Self::TargetSystem { .. } => {
                 ExitCode::Usage.hint("use only lower-case letters and digits for the target system")

@@ -103,6 +103,7 @@ fn kind_of(error: &ModuleSourceError) -> &'static str {
         ModuleSourceError::Namespace { .. } => "registry_bad_namespace",
         ModuleSourceError::Name { .. } => "registry_bad_name",
         ModuleSourceError::TargetSystem { .. } => "registry_bad_system",
+        ModuleSourceError::SubdirInFragment(_) => "subdir_in_fragment",
         ModuleSourceError::Query(_) => "registry_query_not_allowed",
     }
 }

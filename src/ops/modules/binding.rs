@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::address::{CallKey, ModuleSource, RemoteModule, Tool, query_pairs};
+use crate::address::{CallKey, ModuleSource, RemoteModule, Tool, query_pairs, split_query};
 use crate::config::{OpenCall, RootModule};
 use crate::disk::Boundary;
 use crate::document::{LockedModule, MODULE_LOCK_NAME, ModuleLock, PackageIdentity};
@@ -184,7 +184,7 @@ fn may_be_directory(module: &RemoteModule) -> bool {
     if !module.getter().eq_ignore_ascii_case("file") {
         return false;
     }
-    let (path, query) = module.url().split_once('?').unwrap_or((module.url(), ""));
+    let (path, query) = split_query(module.url());
     let pairs = query_pairs(query).unwrap_or_default();
     let archive = pairs.iter().find(|(key, _)| key == "archive");
     let archive = archive.map(|(_, value)| value.as_str());

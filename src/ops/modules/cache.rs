@@ -6,7 +6,7 @@
 
 use std::path::Path;
 
-use crate::address::{RemoteModule, query_pairs};
+use crate::address::{RemoteModule, query_pairs, split_query};
 use crate::disk::{self, RootedPath};
 use crate::document::PackageIdentity;
 use crate::ops::Reporter;
@@ -124,7 +124,7 @@ async fn wanted(
     match source.getter().as_str() {
         "git" => git_commit(module, getter).await,
         "http" | "https" | "s3" | "gcs" => is_named_by_checksum(source).then_some(latest),
-        "oci" => source.url().contains("?digest=").then_some(latest),
+        "oci" => split_query(source.url()).1.starts_with("digest=").then_some(latest),
         _ => None,
     }
 }
@@ -152,7 +152,7 @@ async fn git_commit(module: &NamedModule, getter: &ModuleGetter) -> Option<Packa
 /// Whether the source itself names the bytes of its archive. Then the cache can have no others for
 /// it.
 fn is_named_by_checksum(module: &RemoteModule) -> bool {
-    let query = module.url().split_once('?').map_or("", |(_, query)| query);
+    let (_, query) = split_query(module.url());
     let pairs = query_pairs(query).unwrap_or_default();
     let checksum = pairs.iter().find(|(key, _)| key == "checksum");
     checksum.is_some_and(|(_, text)| {

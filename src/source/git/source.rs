@@ -79,6 +79,10 @@ impl GitSource {
     /// Parses the URL of a module source.
     pub(super) fn parse(url: &str) -> Result<Self, ModuleFetchError> {
         let (address, query) = url.split_once('?').unwrap_or((url, ""));
+        // The tools leave a fragment in the URL for git, which then finds no repository.
+        if query.contains('#') {
+            return Err(refused("its query is followed by a fragment; write `#` as `%23`"));
+        }
         let (address, login) = without_login(address)?;
         let mut pairs = query_pairs(query).ok_or_else(|| refused("its query cannot be parsed"))?;
         let mut take = |key: &str| {
@@ -378,6 +382,15 @@ mod tests {
         ] {
             assert!(is_refused(url), "{url}");
         }
+    }
+
+    #[test]
+    fn a_fragment_is_not_a_part_of_the_query() {
+        for url in ["https://h/a?ref=main#secret", "ssh://h/a?depth=1#", "https://h/a?x=y#&ref=v1"]
+        {
+            assert!(is_refused(url), "{url}");
+        }
+        assert_eq!(parsed("https://h/a?ref=fix%231").unwrap().reference.unwrap(), "fix#1");
     }
 
     #[test]

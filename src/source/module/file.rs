@@ -4,7 +4,7 @@
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
-use crate::address::{ModuleSource, Tool, query_pairs};
+use crate::address::{ModuleSource, Tool, query_pairs, split_query};
 use crate::disk::{self, DiskError, RootedPath};
 use crate::failure::ExitCode;
 use crate::hash::Sha256Digest;
@@ -34,7 +34,7 @@ pub fn local_directory(source: &str, tool: Tool) -> Option<PathBuf> {
 
 /// Finds the target of a `file:` URL.
 pub(super) fn look(url: &str, tool: Tool) -> Result<LocalContent, ModuleFetchError> {
-    let (address, query) = url.split_once('?').unwrap_or((url, ""));
+    let (address, query) = split_query(url);
     let path = address.split_once("://").map_or(address, |(_, path)| path);
     let pairs = query_pairs(query).unwrap_or_default();
     let value =

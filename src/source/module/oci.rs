@@ -1,7 +1,7 @@
 //! Module packages from OCI registries, which only OpenTofu knows: `oci://REGISTRY/REPOSITORY[?tag=TAG|?digest=DIGEST]`
 //! (facts/providers 10.10).
 
-use crate::address::{OciRepository, query_pairs};
+use crate::address::{OciRepository, query_pairs, split_query};
 use crate::disk::{RootedPath, TempFile, on_blocking_pool};
 use crate::document::{ArtifactType, OciManifest};
 use crate::failure::{ExitCode, PlainError};
@@ -59,7 +59,7 @@ fn package(
 }
 
 fn parse(url: &str) -> Result<(OciRepository, Reference), PlainError> {
-    let (place, query) = url.split_once('?').unwrap_or((url, ""));
+    let (place, query) = split_query(url);
     let repository = place.strip_prefix("oci://").unwrap_or_default().parse();
     let repository: OciRepository = repository.map_err(|_| bad_source())?;
     let pairs = query_pairs(query).unwrap_or_default();
