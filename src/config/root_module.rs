@@ -1,29 +1,23 @@
-//! A root module on disk: its repository, its data directory and its local state.
+//! A root module on disk: its repository, its data directory and the values of its variables.
 
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
-use unicode_normalization::UnicodeNormalization as _;
-
-use crate::address::{Platform, Tool, clean_path};
+use crate::address::{Platform, Tool};
 use crate::config::checkout::{own_repository, repository};
 use crate::config::clean_dir::clean_dir;
-use crate::config::scan::StatePlace;
-use crate::config::state::{STATE_FILE, StateError};
 use crate::config::static_files::{add_values_of_files, add_values_of_named_file};
 use crate::config::values::{Files, Given, Inputs, Withheld};
 use crate::config::{
     ChosenBy, Environment, GivenVariable, StateAddresses, ToolChoice, environment, home_dir,
     user_data_dir,
 };
-use crate::disk::{self, Boundary, RootedPath, Way};
+use crate::disk::{self, Boundary, RootedPath};
 
 /// The file in the data directory with the name of the selected workspace.
 const WORKSPACE_FILE: &str = "environment";
 /// The workspace whose state is in the root module's directory itself.
-const DEFAULT_WORKSPACE: &str = "default";
-/// The directory with the states of all other workspaces.
-const WORKSPACES_DIR: &str = "terraform.tfstate.d";
+pub(super) const DEFAULT_WORKSPACE: &str = "default";
 /// The maximum size of the workspace file, which contains one word.
 const WORKSPACE_CAP: u64 = 4096;
 /// The default data directory.
@@ -43,10 +37,12 @@ pub struct RootModule {
     pub locks_dir: Option<PathBuf>,
     /// The nearest directory with `.git`, or the root module's own directory.
     pub repository: Boundary,
-    /// `false` if it is in a package or a cache, so that somebody else wrote it.
-    pub(super) is_own: bool,
+    /// `false` if it is in a package or a cache, so that somebody else wrote it. Its lock files then
+    /// count neither for other root modules nor for a mirror.
+    pub is_own: bool,
     is_in_repository: bool,
-    workspace: Option<String>,
+    /// The workspace in `TF_WORKSPACE`.
+    pub(super) named_workspace: Option<String>,
     /// Values of variables from `TF_VAR_*`.
     given: BTreeMap<String, String>,
     /// Values from the arguments that the environment adds to the tools' commands.
@@ -69,7 +65,7 @@ impl RootModule {
     /// The root module in `dir`, with the data directory and the workspace from `environment`.
     pub fn new(dir: impl Into<PathBuf>, environment: &Environment, choice: ToolChoice) -> Self {
         let dir = dir.into();
-        let workspace = environment.non_empty(environment::TF_WORKSPACE).map(str::to_owned);
+        let named_workspace = environment.non_empty(environment::TF_WORKSPACE).map(str::to_owned);
         let given = environment.iter().filter_map(|(name, value)| {
             let name = name.strip_prefix(environment::TF_VAR_PREFIX)?;
             Some((name.to_owned(), value.to_owned()))
@@ -92,7 +88,7 @@ impl RootModule {
             dir,
             tool: choice.tool,
             chosen_by: choice.by,
-            workspace,
+            named_workspace,
         };
         root.confined()
     }
@@ -151,11 +147,11 @@ impl RootModule {
 
     /// The selected workspace, from the environment or the data directory. It is unknown if the tools
     /// would read a file that is not read here, such as a link, which could lead to a secret.
-    fn workspace(&self) -> Result<String, Withheld> {
-        if let Some(name) = &self.workspace {
+    pub(super) fn workspace(&self) -> Result<String, Withheld> {
+        if let Some(name) = &self.named_workspace {
             return Ok(name.clone());
         }
-        let file = self.data_dir.join(WORKSPACE_FILE);
+        let file = self.workspace_file();
         let read = || {
             let bytes = disk::read_capped(&file, WORKSPACE_CAP).ok()?;
             String::from_utf8(bytes).ok()
@@ -173,7 +169,7 @@ impl RootModule {
     /// replace earlier ones.
     pub fn inputs(&self) -> Inputs {
         let mut inputs = Inputs::of_root();
-        inputs.workspace = match (&self.workspace, self.given_use()) {
+        inputs.workspace = match (&self.named_workspace, self.given_use()) {
             (Some(_), GivenUse::Nothing) => Err(of_environment(environment::TF_WORKSPACE)),
             (None, _) | (_, GivenUse::Sources) => self.workspace(),
         };
@@ -211,50 +207,9 @@ impl RootModule {
         }
     }
 
-    /// The workspaces whose state `init` may read. With a backend, it replaces a selected one that does
-    /// not exist.
-    fn workspaces(&self, dir: &str, has_backend: bool) -> Result<Vec<String>, StateError> {
-        let unknown = |_| StateError::Workspace { path: self.data_dir.join(WORKSPACE_FILE).into() };
-        let name = self.workspace().map_err(unknown)?;
-        let dir = self.dir.join(dir);
-        let exists = || {
-            disk::file_names(&dir).is_ok_and(|names| names.contains(&name))
-                && dir.join(&name).symlink_metadata().is_ok_and(|it| it.is_dir())
-        };
-        let is_replaced = has_backend && self.workspace.is_none() && !exists();
-        let default =
-            (is_replaced && name != DEFAULT_WORKSPACE).then(|| DEFAULT_WORKSPACE.to_owned());
-        Ok([name].into_iter().chain(default).collect())
-    }
-
-    /// The state files that the tools may read with this `backend`. The workspace `..` leads to the state of the
-    /// default one. `None` if a file is not in the repository.
-    pub fn state_files(
-        &self,
-        backend: Option<&StatePlace>,
-    ) -> Result<Vec<Option<PathBuf>>, StateError> {
-        let usual = StatePlace::default();
-        let StatePlace::Local { path, workspace_dir } = backend.unwrap_or(&usual) else {
-            return Ok(vec![None]);
-        };
-        // The tools normalise all strings in a configuration.
-        let named = |text: &Option<String>, usual: &str| -> String {
-            text.as_deref().filter(|it| !it.is_empty()).unwrap_or(usual).nfc().collect()
-        };
-        let dir = named(workspace_dir, WORKSPACES_DIR);
-        let file = |name: &String| match name.as_str() {
-            DEFAULT_WORKSPACE => self.in_repository(&named(path, STATE_FILE)),
-            name => self.in_repository(&clean_path(&format!("{dir}/{name}/{STATE_FILE}"))),
-        };
-        Ok(self.workspaces(&dir, backend.is_some())?.iter().map(file).collect())
-    }
-
-    /// A path from outside can lead back in, and one through `/proc` may do so for the tools.
-    fn in_repository(&self, path: &str) -> Option<PathBuf> {
-        let file = self.dir.join(path);
-        let leads_in =
-            || Way::of(&file).map_or(true, |way| way.target.starts_with(self.repository.dir()));
-        (self.repository.names(&self.dir, path) || leads_in()).then_some(file)
+    /// The file in which `init` has noted the selected workspace.
+    pub(super) fn workspace_file(&self) -> RootedPath {
+        self.data_dir.join(WORKSPACE_FILE)
     }
 }
 
@@ -320,37 +275,6 @@ fn split_above(path: &Path) -> (PathBuf, PathBuf) {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn state_file(dir: &Path, pairs: &[(&str, &str)]) -> PathBuf {
-        let pairs = pairs.iter().map(|&(name, value)| (name.to_owned(), value.to_owned()));
-        let state = RootModule::new(dir, &pairs.collect(), ToolChoice::named(Tool::Terraform))
-            .state_files(None)
-            .unwrap()
-            .remove(0)
-            .unwrap();
-        state.strip_prefix(dir).unwrap().to_owned()
-    }
-
-    #[test]
-    fn state_follows_the_selected_workspace() {
-        let dir = tempfile::tempdir().unwrap();
-        let dir = dir.path();
-        let default = PathBuf::from("terraform.tfstate");
-        let of = |name: &str| Path::new("terraform.tfstate.d").join(name).join(STATE_FILE);
-        assert_eq!(state_file(dir, &[]), default);
-        assert_eq!(state_file(dir, &[("TF_WORKSPACE", "blue")]), of("blue"));
-        std::fs::create_dir(dir.join(".terraform")).unwrap();
-        let selected = |name: &str| {
-            std::fs::write(dir.join(".terraform/environment"), name).unwrap();
-            state_file(dir, &[])
-        };
-        assert_eq!(selected("green\n"), of("green"));
-        assert_eq!(state_file(dir, &[("TF_WORKSPACE", "default")]), default);
-        assert_eq!(state_file(dir, &[("TF_DATA_DIR", "data")]), default);
-        assert_eq!(selected("a/b"), of("a/b"));
-        assert_eq!(selected(".."), default);
-        assert_eq!(selected("."), of(""));
-    }
 
     #[test]
     fn root_modules_in_packages_read_nothing_else() {
@@ -427,6 +351,6 @@ mod tests {
         std::fs::write(dir.path().join("secret"), "hunter2").unwrap();
         std::os::unix::fs::symlink("../secret", &file).unwrap();
         assert_eq!(root.inputs().workspace, Err(Withheld::Workspace { file }));
-        root.state_files(None).unwrap_err();
+        crate::config::state_files(&root, None).unwrap_err();
     }
 }

@@ -20,10 +20,13 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::address::{ProviderAddr, ProviderSource, Tool};
+use unicode_normalization::UnicodeNormalization as _;
+
+use crate::address::{ProviderAddr, ProviderSource, Tool, clean_path};
+use crate::config::root_module::DEFAULT_WORKSPACE;
 use crate::config::scan::StatePlace;
-use crate::config::{Environment, environment};
-use crate::disk::{self, Boundary, BoundaryError, DiskError, RootedPath};
+use crate::config::{Environment, RootModule, environment};
+use crate::disk::{self, Boundary, BoundaryError, DiskError, RootedPath, Way};
 use crate::document::{JsonError, Node};
 use crate::failure::{Advice, ExitCode, Failure};
 
@@ -32,6 +35,9 @@ pub const MAX_BYTES: u64 = 512 << 20;
 
 /// The state file in the root module's directory.
 pub const STATE_FILE: &str = "terraform.tfstate";
+
+/// The directory with the states of all other workspaces.
+const WORKSPACES_DIR: &str = "terraform.tfstate.d";
 
 /// The providers in a state file.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -165,8 +171,61 @@ pub fn providers_in_state(
     collect(path, tool, &providers)
 }
 
+/// The state files that the tools may read with this `backend`, or with the one that `init` has saved.
+/// `None` stands for a state that is not in the repository.
+pub fn state_files(
+    root: &RootModule,
+    backend: Option<&StatePlace>,
+) -> Result<BTreeSet<Option<PathBuf>>, StateError> {
+    let mut files = files_of_backend(root, backend)?;
+    if let Some(saved) = saved_state_place(&root.data_dir)? {
+        files.extend(files_of_backend(root, Some(&saved))?);
+    }
+    Ok(files)
+}
+
+/// The workspace `..` leads to the state of the default one.
+fn files_of_backend(
+    root: &RootModule,
+    backend: Option<&StatePlace>,
+) -> Result<BTreeSet<Option<PathBuf>>, StateError> {
+    let usual = StatePlace::default();
+    let StatePlace::Local { path, workspace_dir } = backend.unwrap_or(&usual) else {
+        return Ok([None].into());
+    };
+    // The tools normalise all strings in a configuration.
+    let named = |text: &Option<String>, usual: &str| -> String {
+        text.as_deref().filter(|it| !it.is_empty()).unwrap_or(usual).nfc().collect()
+    };
+    let dir = named(workspace_dir, WORKSPACES_DIR);
+    let unknown = |_| StateError::Workspace { path: root.workspace_file().into() };
+    let selected = root.workspace().map_err(unknown)?;
+    // With a backend, `init` replaces a selected workspace that does not exist.
+    let is_replaced = backend.is_some()
+        && root.named_workspace.is_none()
+        && !has_workspace(&root.dir.join(&dir), &selected);
+    let file = |name: &str| match name {
+        DEFAULT_WORKSPACE => in_repository(root, &named(path, STATE_FILE)),
+        name => in_repository(root, &clean_path(&format!("{dir}/{name}/{STATE_FILE}"))),
+    };
+    Ok([&*selected].into_iter().chain(is_replaced.then_some(DEFAULT_WORKSPACE)).map(file).collect())
+}
+
+fn has_workspace(dir: &Path, name: &String) -> bool {
+    disk::file_names(dir).is_ok_and(|names| names.contains(name))
+        && dir.join(name).symlink_metadata().is_ok_and(|it| it.is_dir())
+}
+
+/// A path from outside can lead back in, and one through `/proc` may do so for the tools.
+fn in_repository(root: &RootModule, path: &str) -> Option<PathBuf> {
+    let file = root.dir.join(path);
+    let leads_in =
+        || Way::of(&file).map_or(true, |way| way.target.starts_with(root.repository.dir()));
+    (root.repository.names(&root.dir, path) || leads_in()).then_some(file)
+}
+
 /// Where the local state is according to the backend that `init` has saved in `data_dir`.
-pub fn saved_state_place(data_dir: &RootedPath) -> Result<Option<StatePlace>, StateError> {
+fn saved_state_place(data_dir: &RootedPath) -> Result<Option<StatePlace>, StateError> {
     let path = data_dir.join(STATE_FILE);
     if path.symlink_metadata().is_err() {
         return Ok(None);
@@ -254,6 +313,35 @@ fn quoted(text: &str) -> Option<(&str, &str)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::config::ToolChoice;
+
+    fn state_file(dir: &Path, pairs: &[(&str, &str)]) -> PathBuf {
+        let pairs = pairs.iter().map(|&(name, value)| (name.to_owned(), value.to_owned()));
+        let root = RootModule::new(dir, &pairs.collect(), ToolChoice::named(Tool::Terraform));
+        let state = state_files(&root, None).unwrap().pop_first().unwrap().unwrap();
+        state.strip_prefix(dir).unwrap().to_owned()
+    }
+
+    #[test]
+    fn state_follows_the_selected_workspace() {
+        let dir = tempfile::tempdir().unwrap();
+        let dir = dir.path();
+        let default = PathBuf::from("terraform.tfstate");
+        let of = |name: &str| Path::new("terraform.tfstate.d").join(name).join(STATE_FILE);
+        assert_eq!(state_file(dir, &[]), default);
+        assert_eq!(state_file(dir, &[("TF_WORKSPACE", "blue")]), of("blue"));
+        std::fs::create_dir(dir.join(".terraform")).unwrap();
+        let selected = |name: &str| {
+            std::fs::write(dir.join(".terraform/environment"), name).unwrap();
+            state_file(dir, &[])
+        };
+        assert_eq!(selected("green\n"), of("green"));
+        assert_eq!(state_file(dir, &[("TF_WORKSPACE", "default")]), default);
+        assert_eq!(state_file(dir, &[("TF_DATA_DIR", "data")]), default);
+        assert_eq!(selected("a/b"), of("a/b"));
+        assert_eq!(selected(".."), default);
+        assert_eq!(selected("."), of(""));
+    }
 
     fn state(text: &str) -> Result<StateProviders, StateError> {
         let directory = tempfile::tempdir().unwrap();

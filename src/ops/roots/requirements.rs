@@ -14,7 +14,7 @@ use crate::address::{Hostname, ProviderAddr};
 use crate::config::scan::StatePlace;
 use crate::config::{
     CallPlace, ModuleFailure, ModuleProblem, ModuleWalk, OpenCall, RootModule, providers_in_state,
-    saved_state_place,
+    state_files,
 };
 use crate::document::LOCK_FILE_NAME;
 use crate::ops::modules::install::start_walk;
@@ -158,11 +158,7 @@ pub(in crate::ops) fn requirements_of_tree(
     if place == Some(StatePlace::Unknown) {
         reporter.warning("the path of the local backend is not a plain string, so the providers in its state are unknown");
     }
-    let mut states = BTreeSet::from_iter(root.state_files(place.as_ref())?);
-    if let Some(saved) = saved_state_place(&root.data_dir)? {
-        states.extend(root.state_files(Some(&saved))?);
-    }
-    for state in states {
+    for state in state_files(root, place.as_ref())? {
         add_state(&mut required, state, root, reporter)?;
     }
     Ok(required)
