@@ -112,6 +112,18 @@ fn a_version_in_a_lock_file_passes_whatever_its_age() {
 }
 
 #[test]
+fn a_lock_file_in_a_package_does_not_lift_the_age_for_a_mirror() {
+    let scene = scene("min_age = \"7d\"\n");
+    scene.cx.write(".git/HEAD", "");
+    scene.cx.write("cache/CACHEDIR.TAG", "");
+    scene.root_in("cache/package", [("acme/net", "")]);
+    let lock = format!("provider \"{NET}\" {{\n  version = \"2.0.0\"\n}}\n");
+    scene.cx.write("cache/package/.terraform.lock.hcl", lock);
+    held_back(&scene.mirror(["--recursive"]));
+    assert!(!scene.mirrored("net").join("2.0.0.json").exists());
+}
+
+#[test]
 fn a_mirror_warns_if_one_lock_file_lifts_the_age_for_everybody() {
     let scene = scene("");
     scene.install([]).expect_code(0);

@@ -148,7 +148,7 @@ pub(in crate::ops) fn wishes_of_required(
     let locks = adopted(locks, root.tool, reporter);
     let (mut wishes, by) = (Vec::new(), Some(place_in_repository(&root.dir)));
     for (addr, constraints) in required.requirements {
-        let lock = locks.providers.get(&addr);
+        let lock = locks.providers.get(&addr).filter(|_| root.is_own);
         let previous = lock.map(|lock| lock.version.clone());
         let fits = |lock: &&Arc<ProviderLock>| {
             options == WishOptions::Default

@@ -40,7 +40,7 @@ pub(super) enum Start {
 impl MirrorTree {
     /// The tree of a root module, at the locked versions unless an option asks for more.
     pub(super) fn of_root(root: RootModule, options: WishOptions) -> Result<Self, OpError> {
-        let lock = read_module_lock(&root)?;
+        let lock = read_module_lock(&root)?.filter(|_| root.is_own);
         Ok(Self {
             lock,
             options,

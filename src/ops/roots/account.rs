@@ -99,7 +99,7 @@ impl<'r> RootAccount<'r> {
         let tool = root.module.tool;
         let on_disk = read_locks(&root.module)?;
         let old = adopted(on_disk.clone(), tool, terms.reporter);
-        for (addr, lock) in &old.providers {
+        for (addr, lock) in old.providers.iter().filter(|_| root.module.is_own) {
             root.source.policy().note_locked(addr, &lock.version, &lock.hashes);
         }
         let lacks_modules = modules.exit_code().is_some();
