@@ -212,8 +212,12 @@ pub const NO_COLOR: &str = "NO_COLOR";
 /// Turns on colours unless empty or `0`.
 pub const CLICOLOR_FORCE: &str = "CLICOLOR_FORCE";
 
-/// The starts of variables that decide what the tools load. Ignoring one would make a check look elsewhere.
-const DECISIVE: [&str; 6] = ["TF_", "TERRAFORM_", "OPENTOFU_", "PROVENDER_", "XDG_", HOME];
+/// Whether a variable decides what the tools load, or where requests go. Ignoring one would make a check
+/// look elsewhere, or bypass a proxy.
+fn is_decisive(name: &str) -> bool {
+    let starts = ["TF_", "TERRAFORM_", "OPENTOFU_", "PROVENDER_", "XDG_", "AWS_", HOME];
+    starts.iter().chain(&PROXIES).any(|start| name.starts_with(start))
+}
 
 /// A snapshot of the environment variables, without values that are not Unicode.
 #[derive(Debug, Clone, Default)]
@@ -229,7 +233,7 @@ impl Environment {
         let mut unreadable = None;
         let text = |(name, value): (OsString, OsString)| {
             let (name, value) = (name.into_string().ok()?, value.into_string().ok());
-            if value.is_none() && DECISIVE.iter().any(|start| name.starts_with(start)) {
+            if value.is_none() && is_decisive(&name) {
                 unreadable = Some(name.clone());
             }
             Some((name, value?))

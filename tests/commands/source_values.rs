@@ -161,8 +161,13 @@ fn a_source_takes_nothing_from_files_that_may_hold_secrets() {
 fn variable_that_the_tools_would_use_is_not_ignored_for_its_bytes() {
     use std::os::unix::ffi::OsStrExt as _;
 
-    for (name, code) in [("TF_DATA_DIR", 2), ("TF_VAR_v", 2), ("PROVENDER_CONFIG", 2), ("OTHER", 0)]
-    {
+    for (name, code) in [
+        ("TF_DATA_DIR", 2),
+        ("TF_VAR_v", 2),
+        ("PROVENDER_CONFIG", 2),
+        ("https_proxy", 2),
+        ("OTHER", 0),
+    ] {
         let mut scene = scene();
         scene.cx.write("main.tf", "");
         scene.cx.env(name, std::ffi::OsStr::from_bytes(b"prod\xff"));
