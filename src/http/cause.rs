@@ -33,6 +33,8 @@ pub enum TransportKind {
     TimedOut,
     /// The connection ended before the response was complete.
     Cut,
+    /// The request cannot be sent, usually because its URL is too long.
+    Invalid,
     Other,
 }
 
@@ -45,6 +47,7 @@ impl TransportKind {
                 | Self::Certificate
                 | Self::UnusualCertificate
                 | Self::ClientCertificate
+                | Self::Invalid
         )
     }
 
@@ -65,6 +68,7 @@ impl TransportKind {
             Self::Stalled => "the server stopped sending data",
             Self::TimedOut => "the response took too long",
             Self::Cut => "the connection ended before the response was complete",
+            Self::Invalid => "the request is too long or not valid",
             Self::Other => "the request failed",
         }
     }
@@ -196,6 +200,7 @@ fn kind_of(error: &reqwest::Error) -> TransportKind {
         Some(io) => kind_of_io(io.kind()),
         // Errors while connecting are I/O errors, except those from talking to a proxy.
         None if error.is_connect() => TransportKind::Proxy,
+        None if error.is_builder() => TransportKind::Invalid,
         // The remaining errors are violations of HTTP, and connections that ended early.
         None if error.is_request() || error.is_body() || error.is_decode() => TransportKind::Cut,
         None => TransportKind::Other,

@@ -196,7 +196,7 @@ fn kind_of(error: &HttpError) -> HttpErrorKind {
         ) => HttpErrorKind::Connect,
         Some(TransportKind::Stalled | TransportKind::TimedOut) => HttpErrorKind::Timeout,
         Some(TransportKind::Cut) => HttpErrorKind::Interrupted,
-        Some(TransportKind::Other) => HttpErrorKind::Request,
+        Some(TransportKind::Invalid | TransportKind::Other) => HttpErrorKind::Request,
         Some(
             TransportKind::UnknownIssuer
             | TransportKind::Certificate

@@ -215,7 +215,7 @@ fn transport_hint(kind: TransportKind) -> Option<&'static str> {
         TransportKind::Certificate => {
             Some("check the clock of this machine, and the host name in the certificate")
         }
-        TransportKind::Tls | TransportKind::Other => None,
+        TransportKind::Tls | TransportKind::Invalid | TransportKind::Other => None,
     }
 }
 

@@ -40,6 +40,15 @@ async fn answer_has_status_headers_and_body() {
 }
 
 #[tokio::test]
+async fn url_that_is_too_long_is_not_tried_again() {
+    let server = Server::start(|_, _| Reaction::answer(200, &[], "")).await;
+    let mut request = GetRequest::new(server.url(&format!("/{}", "a".repeat(70_000))), CAP);
+    request.retry = super::server::hasty(3);
+    let error = client().get(&request).await.unwrap_err();
+    assert!(matches!(error, HttpError::Transport { tries: 1, .. }), "{error:?}");
+}
+
+#[tokio::test]
 async fn body_of_exactly_the_cap_is_fine() {
     let server = Server::start(|_, _| Reaction::answer(200, &[], "0123456789")).await;
     let answer = client().get(&GetRequest::new(server.url("/"), CAP)).await.unwrap();
