@@ -71,6 +71,16 @@ fn deny(scene: &Scene, dir: &str, versions: &[&str]) {
 }
 
 #[test]
+fn what_is_skipped_on_a_disk_is_named() {
+    let scene = far_side_with_module();
+    assert!(!bring(&scene, &[]).expect_code(0).stderr.contains("skipped"));
+    scene.cx.write("disk/git/notes.txt", "");
+    let outcome = bring(&scene, &[]).expect_code(0);
+    assert!(outcome.stderr.contains("skipped what is not part of a mirror"), "{outcome}");
+    assert!(outcome.stderr.contains("notes.txt"), "{outcome}");
+}
+
+#[test]
 fn disk_cannot_hide_all_versions_of_a_provider() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0");
     let scene = Scene::of([net, ProviderSpec::new("acme/dns").version("1.0.0")]);

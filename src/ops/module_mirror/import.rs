@@ -76,6 +76,12 @@ pub async fn import_modules(
         Ok(found) => found,
         Err(error) => return (Vec::new(), vec![error.into()]),
     };
+    if let Some(path) = inventory.stray.first() {
+        reporter.warning(&format!(
+            "skipped what is not part of a mirror, such as `{}`; `provender verify --mirror` lists all of it",
+            from.place(path).display()
+        ));
+    }
     let import = Import { packages, hosts, from };
     let (denied, mut failures) = import.denied(denied, &inventory);
     failures.extend(import.packages.apply_rules(&denied).await);
