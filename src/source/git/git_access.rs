@@ -272,7 +272,9 @@ impl GitProgram {
         };
         let has_password = source.login.as_ref().is_some_and(|it| it.password.is_some());
         let is_withheld = is_restricted && !has_password && error.is_about_git_login();
-        let Some(url) = &source.asked_url().filter(|_| is_withheld) else {
+        // The protocol `git://` has no logins, and its servers deny access to whatever they do not have.
+        let has_logins = |url: &Url| url.scheme() != "git";
+        let Some(url) = &source.asked_url().filter(|url| is_withheld && has_logins(url)) else {
             return error;
         };
         let is_allowed = |http: &Client| http.rules().access(source.by, url) == Access::Everything;
