@@ -5,6 +5,7 @@
 //! - *A registry or server that refers to the local disk*: only sources in configurations may do
 //!   that. The registry client refuses such locations, and redirects are checked here.
 //! - *Endless redirects*: refused after [`MAX_HOPS`].
+//! - *Slow answers to thousands of calls*: see `deadline`.
 //! - *A subdirectory that is a link to the outside, or contains `..`*: refused when it is resolved.
 //! - For attacks by archives, git and its servers see `unpack_module` and `git`.
 
@@ -23,6 +24,7 @@ use crate::http::{Client, RetryPolicy, SpecifiedBy};
 use crate::package::{ModuleLimits, unpack_module};
 use crate::registry::{DirectArchive, NamedModule, OciRegistry};
 use crate::source::module::bucket::ModuleBucket;
+use crate::source::module::deadline::in_time;
 use crate::source::module::file::{self, LocalContent};
 use crate::source::module::http::{self, HttpGetter};
 use crate::source::module::oci;
@@ -77,7 +79,7 @@ impl ModuleGetter {
         let mut subdirs: Vec<PackageDir> = Vec::new();
         for _ in 0..=MAX_HOPS {
             let Some(next) = self.redirection(&module).await? else {
-                return self.get_here(&module, &subdirs, dest).await;
+                return in_time(self.get_here(&module, &subdirs, dest)).await?;
             };
             let subdir: PackageDir = next.module.subdir().parse()?;
             if !subdir.is_whole() {
@@ -99,7 +101,7 @@ impl ModuleGetter {
             return Ok(None);
         }
         let getter = self.http_getter(module.by)?;
-        let Some(next) = getter.redirection(source.url(), self.tool).await? else {
+        let Some(next) = in_time(getter.redirection(source.url(), self.tool)).await?? else {
             return Ok(None);
         };
         acceptable_redirection(source, next).map(Some)
@@ -187,7 +189,7 @@ impl ModuleGetter {
         archive: &DirectArchive,
         dest: &RootedPath,
     ) -> Result<PackageIdentity, ModuleFetchError> {
-        let digest = self.http_getter(archive.by)?.get_direct(archive, dest).await?;
+        let digest = in_time(self.http_getter(archive.by)?.get_direct(archive, dest)).await??;
         Ok(PackageIdentity::Archive(digest))
     }
 
@@ -200,7 +202,7 @@ impl ModuleGetter {
     ) -> Result<(TempFile, Sha256Digest), ModuleFetchError> {
         let getter = self.archive_getter(module)?;
         let url = module.module.url();
-        getter.fetch_archive(url, place, self.tool).await
+        in_time(getter.fetch_archive(url, place, self.tool)).await?
     }
 
     /// Unpacks `archive`, the archive of `module`, into the empty directory `dest`. Blocks.
