@@ -727,6 +727,45 @@ fn index_of_a_server_gives_a_commit_no_other_files() {
     }
 }
 
+/// Lets `/evil.git` answer each fetch with an empty pack and the `address` of another one.
+fn serve_address_of_pack(scene: &ModuleScene, address: String) {
+    fn line(text: impl AsRef<[u8]>) -> Vec<u8> {
+        [format!("{:04x}", text.as_ref().len() + 4).as_bytes(), text.as_ref()].concat()
+    }
+    let reply = |kind: &str, lines: &[Vec<u8>]| {
+        let body = [lines.concat(), b"0000".to_vec()].concat();
+        Reply::file(&format!("application/x-git-upload-pack-{kind}"), body)
+    };
+    let offer = reply("advertisement", &["version 2\n", "ls-refs\n", "fetch\n"].map(line));
+    scene.server.route("/evil.git/info/refs", offer);
+    scene.server.route_fn("/evil.git/git-upload-pack", move |request| {
+        let id = "1".repeat(40);
+        if String::from_utf8_lossy(&request.body).contains("ls-refs") {
+            return reply("result", &[line(format!("{id} refs/heads/main\n"))]);
+        }
+        let empty = b"PACK\0\0\0\x02\0\0\0\0";
+        let pack = [&[1], &empty[..], &<sha1::Sha1 as sha1::Digest>::digest(empty)].concat();
+        let addresses = [line("packfile-uris\n"), line(format!("{id} {address}\n"))].concat();
+        reply("result", &[addresses, b"0001".to_vec(), line("packfile\n"), line(pack)])
+    });
+}
+
+#[test]
+fn a_git_server_cannot_send_git_to_another_address() {
+    let scene = ModuleScene::new();
+    let inner = crate::support::TestServer::empty();
+    scene.root("a", [("m", &format!("git::{}?ref=main", scene.server.url("/evil.git")))]);
+    for address in [inner.url("/a.pack"), scene.server.url("/evil.git/../private.git/a.pack")] {
+        serve_address_of_pack(&scene, address);
+        for outcome in [scene.install("a", []), mirror(&scene, &[])] {
+            let outcome = outcome.expect_code(10);
+            assert!(outcome.stderr.contains("sent it to another address"), "{outcome}");
+        }
+    }
+    assert_eq!(inner.connections(), 0);
+    assert!(!scene.requests().iter().any(|it| it.contains("a.pack")));
+}
+
 #[test]
 fn temporary_directory_cannot_be_in_the_mirror() {
     let mut scene = ModuleScene::new();

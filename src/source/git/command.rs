@@ -12,6 +12,7 @@
 //!   private file, not as arguments.
 //! - *Credentials in an untrusted URL that enter the user's credential store*: only our own helper
 //!   is asked for this host, and it stores nothing.
+//! - *A server that sends git to other addresses*: see `git_access`.
 //! - *A server that asks for a password and waits*: prompts are disabled.
 //! - *Endless output or objects, or none at all*: everything has a limit.
 //! - *A small pack that takes hours to process, or many of them*: time is limited by the size of
@@ -34,7 +35,7 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 use super::effort::{Effort, Footprint, Run, TotalEffort};
-use super::git_access::{ALIAS, GitAccess, quoted};
+use super::git_access::{ALIAS, BEYOND_FENCE, GitAccess, quoted};
 use super::lfs::{Lfs, WITHOUT_LFS};
 use super::on_disk::make_view;
 use super::source::{GitLogin, GitSource};
@@ -312,11 +313,9 @@ impl GitProgram {
                 access.environment.push(("GIT_CONFIG_NOSYSTEM", "1".into()));
             }
         }
-        if !settings.is_empty() {
-            let file = dir.join("settings");
-            write_private(&file, &settings)?;
-            access.settings = Some(file.into());
-        }
+        let file = dir.join("settings");
+        write_private(&file, &settings)?;
+        access.settings = Some(file.into());
         Ok(access)
     }
 }
@@ -504,6 +503,10 @@ impl Workspace {
         }
         let words = Some(words.text(&self.access.passwords)).filter(|it| !it.is_empty());
         let words = words.unwrap_or_else(|| status.to_string());
+        if words.contains(BEYOND_FENCE) {
+            let error = format!("stopped `git {step}`: the server sent it to another address");
+            return Err(ExitCode::Verification.error(error).into());
+        }
         Err(ModuleFetchError::Git { step, words })
     }
 

@@ -9,7 +9,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use url::Url;
 
 use super::command::{GitProgram, Input, Reach};
-use super::source::{GitSource, without_login};
+use super::source::{GitSource, SCHEMES, without_login};
 use super::user_settings::{Replacement, UserSettings};
 use crate::document::keeps_secrets;
 use crate::failure::ExitCode;
@@ -28,6 +28,9 @@ const FOR_GUESTS: &str = r"^(http\..*(proxy.*|sslcainfo|sslcapath|sslverify|sslb
 
 /// Stands for an address that `insteadOf` was already applied to, so that git does not apply it again.
 pub(super) const ALIAS: &str = "https://provender.invalid/repository";
+
+/// Git prints this if a server has sent it to another address, see [`GitSource::fence`].
+pub(super) const BEYOND_FENCE: &str = "beyond-the-fence";
 
 /// The user settings and credentials that git may use.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -69,14 +72,31 @@ impl GitSource {
         };
         let alias = format!("[url {}]\n\tinsteadOf = {ALIAS}\n", quoted(self.address()));
         let alias = if self.is_replaced { &alias } else { "" };
-        format!("{redirects}{own}{alias}")
+        format!("{redirects}{own}{alias}{}", self.fence())
+    }
+
+    /// Settings that make git fail before it sends a request to any other web address.
+    ///
+    /// A server can list addresses of further packs (`packfile-uris`). Git downloads these with all its logins, even if it
+    /// has not asked for them, and no setting turns that off. So a harmless setting gets an invalid value, which git
+    /// only skips if it has already read one for a matching URL.
+    fn fence(&self) -> String {
+        let replaced = self.leads_to.as_ref().map(Secret::expose);
+        if replaced.is_some_and(is_for_helper) {
+            // The user's program chooses the addresses.
+            return String::new();
+        }
+        let open = |address| format!("[http {}]\n\tminSessions = 1\n", quoted(address));
+        let open: String = [self.address()].into_iter().chain(replaced).map(open).collect();
+        format!("{open}[http]\n\tminSessions = {BEYOND_FENCE}\n")
     }
 
     /// This source at the address from the user's `insteadOf`. Git would pass a login in that address
     /// to its helpers as an argument.
     fn replaced_by(self, address: &str) -> Result<Self, ModuleFetchError> {
         let (address, login) = without_login(address)?;
-        Ok(Self { asked_at: Some(address), login: login.or(self.login), is_replaced: true, ..self })
+        let login = login.or(self.login);
+        Ok(Self { asked_at: Some(address), login, is_replaced: true, leads_to: None, ..self })
     }
 
     /// This source with an empty password, if it has only a user name.
@@ -150,9 +170,11 @@ impl GitProgram {
         };
         // Git compares settings with the plain text of an address, so others must not choose an
         // unusual spelling, such as `https://GIT.example:443/`.
-        let is_spelled_by_others =
-            source.by == SpecifiedBy::Others && url.scheme().starts_with("http");
-        let asked_at = is_spelled_by_others.then(|| url.to_string()).or(source.asked_at);
+        // Nor does it match settings with a host name in Unicode.
+        let is_unicode = url.domain().is_some_and(|host| host.contains("xn--"));
+        let is_respelled =
+            (source.by == SpecifiedBy::Others || is_unicode) && url.scheme().starts_with("http");
+        let asked_at = is_respelled.then(|| url.to_string()).or(source.asked_at);
         let source = GitSource { asked_at, ..source };
         let settings = self.settings_for(&source).await?;
         let replacement = settings.replace(source.address())?;
@@ -179,6 +201,8 @@ impl GitProgram {
                 return self.public(http, source, url, replacement).await;
             }
         }
+        let leads_to = replacement.as_ref().map(|it| Secret::new(&it.address));
+        let source = GitSource { leads_to, ..source };
         match replacement {
             Some(it) if !it.names_server && access < Access::Everything => {
                 Ok(GitSource { git_access: GitAccess::of_this_host(&settings), ..source })
@@ -391,6 +415,14 @@ pub(super) fn is_web(address: &str) -> bool {
     matches!(scheme.as_deref(), Some("http" | "https"))
 }
 
+/// Whether git passes the address to another program, as it does for `NAME::ADDRESS` and unknown schemes.
+fn is_for_helper(address: &str) -> bool {
+    address.split_once(':').is_some_and(|(name, rest)| {
+        let is_unknown = rest.starts_with("//") && !SCHEMES.contains(&&*name.to_ascii_lowercase());
+        !name.contains('[') && (rest.starts_with(':') || is_unknown)
+    })
+}
+
 /// The settings that let git connect to the server of `url` only at `addresses`, if there are any.
 fn only_at(url: &Url, addresses: &[IpAddr]) -> String {
     let (Some(host), Some(port), [_, ..]) =
@@ -399,7 +431,12 @@ fn only_at(url: &Url, addresses: &[IpAddr]) -> String {
         return String::new();
     };
     let addresses: Vec<String> = addresses.iter().map(ToString::to_string).collect();
-    format!("[http]\n\tcurloptResolve = {host}:{port}:{}\n", addresses.join(","))
+    // Settings for a host also apply to its name with a final dot, which is looked up separately.
+    let dotted =
+        url.domain().map(|host| host.strip_suffix('.').map_or(format!("{host}."), str::to_owned));
+    let fixed =
+        |host| format!("[http]\n\tcurloptResolve = {host}:{port}:{}\n", addresses.join(","));
+    [host].into_iter().chain(dotted.as_deref()).map(fixed).collect()
 }
 
 pub(super) fn quoted(text: &str) -> String {

@@ -24,7 +24,7 @@ use crate::secret::Secret;
 use crate::source::ModuleFetchError;
 
 /// The transports that git may use.
-const SCHEMES: [&str; 7] = ["file", "git", "http", "https", "ssh", "git+ssh", "ssh+git"];
+pub(super) const SCHEMES: [&str; 7] = ["file", "git", "http", "https", "ssh", "git+ssh", "ssh+git"];
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GitSource {
@@ -44,6 +44,8 @@ pub struct GitSource {
     pub(super) asked_at: Option<String>,
     /// Whether `asked_at` is the result of the user's `insteadOf`.
     pub(super) is_replaced: bool,
+    /// The result of the user's `insteadOf`, if git applies it itself. It can contain a password.
+    pub(super) leads_to: Option<Secret>,
     /// Who specified the source.
     pub by: SpecifiedBy,
     /// The user settings and credentials that git may use.
@@ -129,6 +131,7 @@ impl GitSource {
             key,
             asked_at: None,
             is_replaced: false,
+            leads_to: None,
             by: SpecifiedBy::User,
             git_access: GitAccess::Users,
         })
@@ -327,7 +330,7 @@ fn check_host(url: &str) -> Result<(), ModuleFetchError> {
 fn decoded(text: &str) -> Result<String, ModuleFetchError> {
     let text = unescape(text).and_then(|bytes| String::from_utf8(bytes).ok());
     text.filter(|text| !text.contains(char::is_control))
-        .ok_or_else(|| refused("the credentials in its URL cannot be decoded"))
+        .ok_or_else(|| refused("its URL has an invalid escape sequence or a control character"))
 }
 
 fn key_of(text: &str) -> Result<Secret, ModuleFetchError> {
@@ -364,6 +367,7 @@ mod tests {
             key: Some(Secret::new("hi")),
             asked_at: None,
             is_replaced: false,
+            leads_to: None,
             by: SpecifiedBy::User,
             git_access: GitAccess::Users,
         };
