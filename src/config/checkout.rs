@@ -56,13 +56,14 @@ impl Checkout {
             nearest_repository(real, home).is_some()
                 || self.unpacked.iter().any(|top| real.starts_with(top))
         };
-        for above in path.ancestors() {
+        // With a final separator, a link would look like its target.
+        for above in path.components().collect::<PathBuf>().ancestors() {
             let Ok(real) = above.canonicalize() else { continue };
             if is_inside(&real) {
                 return true;
             }
-            if real == above {
-                // The path has no links, so all directories above it were looked at, too.
+            if real == above || !above.ancestors().any(Path::is_symlink) {
+                // Without links, a repository cannot change where the path leads, even if `..` leaves one.
                 return false;
             }
         }
@@ -146,6 +147,29 @@ mod tests {
     use std::fs;
 
     use super::*;
+
+    #[cfg(unix)]
+    #[test]
+    fn path_leaves_a_repository_only_without_links() {
+        let top = tempfile::tempdir().unwrap();
+        let top = top.path().canonicalize().unwrap();
+        for dir in ["repository/.git", "repository/app", "cache/inner"] {
+            std::fs::create_dir_all(top.join(dir)).unwrap();
+        }
+        std::os::unix::fs::symlink("../cache/inner", top.join("repository/link")).unwrap();
+        for (path, is_inside) in [
+            ("../cache", false),
+            ("app/../../new/cache", false),
+            ("../repository/cache", true),
+            ("link/", true),
+            ("link/.", true),
+            ("link/..", true),
+            ("missing/../../cache", true),
+        ] {
+            let full = top.join("repository").join(path);
+            assert_eq!(Checkout::default().contains(&full), is_inside, "{path}");
+        }
+    }
 
     #[cfg(unix)]
     #[test]
