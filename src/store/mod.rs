@@ -49,7 +49,9 @@ pub use mirror_store::{
 pub use mirror_views::{View, ViewSubject, each_view};
 pub use module_cache::{CachedModule, ModuleCache, ModuleKey};
 pub use module_inventory::ModuleInventory;
-pub use module_mirror::{FLAT_LOCATION, ModuleMirror, download_answer};
+pub use module_mirror::{
+    FLAT_LOCATION, ModuleMirror, download_answer, flat_directory, flat_location,
+};
 pub use module_releases::{ModuleRelease, ModuleReleases};
 pub use oci::{OciMirrorPlace, OciTree};
 pub use package_cache::{CacheContents, CachedFacts, PackageCache};

@@ -14,7 +14,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::address::{ModuleAddr, PackagePlace};
+use crate::address::{ModuleAddr, PackageDir, PackagePlace};
 use crate::disk::{self, DiskError, FileTree, RootedPath, TempFile};
 use crate::document::{JsonDocumentError, KeptFile, ModuleEvidence, ModuleVersionsAnswer};
 use crate::hash::Sha256Digest;
@@ -384,6 +384,22 @@ impl ModuleMirror {
             PresentCheck::Bytes => Ok(disk::sha256(&self.tree.fetch(file)?)? == kept.sha256),
         }
     }
+}
+
+/// The location of a module that is in `directory` of its archive.
+pub fn flat_location(directory: &PackageDir) -> String {
+    if directory.is_whole() {
+        FLAT_LOCATION.to_owned()
+    } else {
+        format!("{FLAT_LOCATION}//{directory}")
+    }
+}
+
+/// The directory that [`flat_location`] has put into the evidence. `None` for any other spelling.
+pub fn flat_directory(evidence: &ModuleEvidence) -> Option<PackageDir> {
+    let location = evidence.location.as_deref()?;
+    let directory = location.strip_prefix(FLAT_LOCATION)?.parse().ok()?;
+    (flat_location(&directory) == location).then_some(directory)
 }
 
 /// The contents of the file `download`, which sends clients to the module's archive or to a

@@ -71,6 +71,22 @@ fn deny(scene: &Scene, dir: &str, versions: &[&str]) {
 }
 
 #[test]
+fn location_has_one_spelling() {
+    let scene = far_side_with_module();
+    let evidence = only(&scene.cx.work().join("disk"), "evidence.json");
+    fs::remove_dir_all(scene.cx.work().join("far")).unwrap();
+    for (location, code) in [
+        (None, 10),
+        (Some("./module.zip//"), 10),
+        (Some("./module.zip//."), 10),
+        (Some("./module.zip"), 0),
+    ] {
+        change(&evidence, |it| it["location"] = location.into());
+        bring(&scene, &[]).expect_code(code);
+    }
+}
+
+#[test]
 fn what_is_skipped_on_a_disk_is_named() {
     let scene = far_side_with_module();
     assert!(!bring(&scene, &[]).expect_code(0).stderr.contains("skipped"));

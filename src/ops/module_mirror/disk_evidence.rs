@@ -9,7 +9,7 @@ use super::remote::Asked;
 use crate::address::PackagePlace;
 use crate::document::{ModuleEvidence, PackageIdentity};
 use crate::hash::Sha256Digest;
-use crate::store::{StoreError, download_answer};
+use crate::store::{StoreError, download_answer, flat_directory};
 
 /// Stands for a secret in an address.
 const MASK: &str = "***";
@@ -19,6 +19,7 @@ pub(super) fn check_module(evidence: &ModuleEvidence) -> Result<(), ModuleMirror
     if download_answer(evidence).is_none() {
         return Err(StoreError::ModuleLocation.into());
     }
+    require(flat_directory(evidence).is_some(), "has no location, or an unusual one")?;
     require(evidence.file.is_some(), "names no digest")
 }
 

@@ -30,6 +30,7 @@ use super::{MirrorModulesRequest, ModuleMirrorError};
 use crate::address::{ModuleAddr, PackagePlace, RemoteModule};
 use crate::disk::{self, DiskError, TempFile};
 use crate::document::{KeptFile, ModuleEvidence, ServicePath};
+use crate::failure::{ExitCode, Failure as _};
 use crate::http::SpecifiedBy;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::decision::take_postponed;
@@ -384,7 +385,10 @@ impl Import<'_> {
         let dir = self.packages.fresh_dir().await?;
         let copy = dir.join("repository");
         let (from, tree) = (ServedRepository::new(self.from.tree(), from), Arc::new(dir) as _);
-        let commit = git.copy_mirrored(&from, &ServedRepository::new(&tree, "repository")).await?;
+        let commit = git
+            .copy_mirrored(&from, &ServedRepository::new(&tree, "repository"))
+            .await
+            .map_err(damaged)?;
         let url = Url::from_file_path(&copy).map_err(|()| ModuleFetchError::BadUrl)?;
         let query = commit.map(|commit| format!("?ref={commit}")).unwrap_or_default();
         let module = RemoteModule::parse_full(&format!("git::{url}{query}"), self.packages.tool);
@@ -392,7 +396,8 @@ impl Import<'_> {
         let part = CheckoutPart::of(GitSource::of(&NamedModule { module, by: SpecifiedBy::User })?);
         let bare = self.packages.repository_at(place);
         let (update, refused) = loop {
-            let mut update = git.update(&part, &bare, None, Requests::Always).await?;
+            let mut update =
+                git.update(&part, &bare, None, Requests::Always).await.map_err(damaged)?;
             if let (PresentCheck::Bytes, [tag, ..]) =
                 (self.packages.present, &update.moved_tags[..])
             {
@@ -459,6 +464,17 @@ impl Import<'_> {
         let (from, file) = (self.from.clone(), file.to_owned());
         on_blocking_pool(move || from.evidence_of(&file)).await
     }
+}
+
+/// No server is involved, so what looks like its failure is caused by the disk.
+fn damaged(error: ModuleFetchError) -> ModuleFetchError {
+    if !matches!(error, ModuleFetchError::Git { .. })
+        || error.advice().exit_code != ExitCode::Remote
+    {
+        return error;
+    }
+    let hint = "the disk is damaged or was changed; bring a new one";
+    ExitCode::Verification.error(error.to_string()).hint(hint).into()
 }
 
 /// The format of an archive, from its own copy: on the disk, it can be a pipe.

@@ -24,7 +24,7 @@ use crate::package::{
 };
 use crate::source::{GotModule, ModuleFetchError, ServedRepository, Subdir, find_subdir};
 use crate::store::{
-    FLAT_LOCATION, MirrorLock, MirrorStore, ModuleMirror, PresentCheck, StoreError,
+    MirrorLock, MirrorStore, ModuleMirror, PresentCheck, StoreError, flat_directory, flat_location,
 };
 use crate::version::ModuleVersion;
 
@@ -351,11 +351,9 @@ impl<'p> Packages<'p> {
         let unpack = move || unpack_module(&archive, ModuleFormat::Zip, &target, limits);
         on_blocking_pool(unpack).await.map_err(unusable)?;
         self.charge(&dir).await?;
-        let location = evidence.location.as_deref().unwrap_or_default();
-        let prefix = location.strip_prefix(FLAT_LOCATION).unwrap_or_default();
         Ok(Obtained {
             dir: dir.into(),
-            prefix: prefix.parse().map_err(ModuleFetchError::from)?,
+            prefix: flat_directory(&evidence).ok_or(StoreError::ModuleLocation)?,
             action: Action::Kept,
             origin: Some(ObtainedOrigin::Packed(Box::new(evidence))),
         })
@@ -376,11 +374,7 @@ impl<'p> Packages<'p> {
             evidence.providers = registry.path_of_providers(addr.hostname()).await;
         }
         let (module, prefix) = flat_part(dir, inner).await?;
-        evidence.location = Some(if prefix.is_whole() {
-            FLAT_LOCATION.to_owned()
-        } else {
-            format!("{FLAT_LOCATION}//{prefix}")
-        });
+        evidence.location = Some(flat_location(&prefix));
         let place = self.store.tree().staging(&self.store.module_archive(addr, version));
         let (source, limits) = (module.clone(), self.limits());
         let pack = move || pack(&source, &place, limits);
