@@ -78,7 +78,7 @@ impl GitSource {
     /// Settings that make git fail before it sends a request to any other web address.
     ///
     /// A server can list addresses of further packs (`packfile-uris`). Git downloads these with all its logins, even if it
-    /// has not asked for them, and no setting turns that off. So a harmless setting gets an invalid value, which git
+    /// has not asked for them, and no setting turns that off. So a setting for FTP gets an invalid value, which git
     /// only skips if it has already read one for a matching URL.
     fn fence(&self) -> String {
         let replaced = self.leads_to.as_ref().map(Secret::expose);
@@ -86,9 +86,9 @@ impl GitSource {
             // The user's program chooses the addresses.
             return String::new();
         }
-        let open = |address| format!("[http {}]\n\tminSessions = 1\n", quoted(address));
+        let open = |address| format!("[http {}]\n\tnoEPSV = false\n", quoted(address));
         let open: String = [self.address()].into_iter().chain(replaced).map(open).collect();
-        format!("{open}[http]\n\tminSessions = {BEYOND_FENCE}\n")
+        format!("{open}[http]\n\tnoEPSV = {BEYOND_FENCE}\n")
     }
 
     /// This source at the address from the user's `insteadOf`. Git would pass a login in that address
@@ -177,6 +177,7 @@ impl GitProgram {
         let asked_at = is_respelled.then(|| url.to_string()).or(source.asked_at);
         let source = GitSource { asked_at, ..source };
         let settings = self.settings_for(&source).await?;
+        settings.refuse_gaps_in_fence()?;
         let replacement = settings.replace(source.address())?;
         let (source, url, replacement) = match replacement {
             Some(it) if it.opens_disk && source.by == SpecifiedBy::Others => {

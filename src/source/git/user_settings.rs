@@ -85,6 +85,24 @@ impl UserSettings {
         })
     }
 
+    /// Fails if a setting for a web address takes precedence over the one that keeps git from going there.
+    pub(super) fn refuse_gaps_in_fence(&self) -> Result<(), ModuleFetchError> {
+        // A setting without a value has no line break.
+        let mut keys = self.0.split('\0').filter_map(|entry| entry.split('\n').next());
+        let is_gap = |key: &str| {
+            let url = key.strip_prefix("http.").and_then(|it| it.strip_suffix(".noepsv"));
+            url.is_some_and(is_web)
+        };
+        if !keys.any(is_gap) {
+            return Ok(());
+        }
+        let error = "your git setting `http.URL.noEPSV` would let any server send git to that URL";
+        Err(ExitCode::Local
+            .error(error)
+            .hint("remove it; the setting is only meant for FTP")
+            .into())
+    }
+
     /// Applies the first of the longest settings `url.*.insteadOf` that match, as git does.
     ///
     /// Git compares plain text, so a setting for `https://git.example` would also apply to
@@ -146,6 +164,19 @@ fn for_any_host(key: &str) -> Option<(&str, &str)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn setting_that_would_open_the_fence_is_refused() {
+        for (entry, is_refused) in [
+            ("http.https://inner.example/.noepsv\nfalse", true),
+            ("http.HTTP://*.example.noepsv", true),
+            ("http.ftp://inner.example/.noepsv\ntrue", false),
+            ("http.noepsv\ntrue", false),
+        ] {
+            let settings = UserSettings(format!("file:config\0{entry}\0"));
+            assert_eq!(settings.refuse_gaps_in_fence().is_err(), is_refused, "{entry}");
+        }
+    }
 
     #[test]
     fn prefixes_that_end_within_a_name_are_refused() {
