@@ -148,12 +148,32 @@ pub enum ColorChoice {
 
 /// Parses `HOST` or `HOST:PORT`, including IPv6 addresses, into the form used in URLs.
 fn host_and_port(text: &str) -> Result<String, String> {
-    let url = Url::parse(&format!("https://{text}/")).ok();
-    let url = url.filter(|url| url.path() == "/" && url.username().is_empty());
-    url.and_then(|url| place_of(&url)).ok_or_else(|| "expected HOST or HOST:PORT".to_owned())
+    let place = |scheme| {
+        let url = Url::parse(&format!("{scheme}://{text}/")).ok();
+        place_of(&url.filter(|url| url.path() == "/" && url.username().is_empty())?)
+    };
+    // A URL drops the default port of its scheme, but a host without a port stands for all ports.
+    place("https").max(place("http")).ok_or_else(|| "expected HOST or HOST:PORT".to_owned())
 }
 
 pub(super) fn at_least_one(text: &str) -> Result<NonZeroUsize, String> {
     let number = text.parse();
     number.map_err(|_| "expected a whole number of at least 1".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn allowed_host_keeps_its_port() {
+        for (text, expected) in [
+            ("Git.Corp", "git.corp"),
+            ("git.corp:443", "git.corp:443"),
+            ("git.corp:080", "git.corp:80"),
+            ("[::1]:443", "[::1]:443"),
+        ] {
+            assert_eq!(host_and_port(text).unwrap(), expected);
+        }
+    }
 }

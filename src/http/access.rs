@@ -148,7 +148,9 @@ impl AccessRules {
 
     fn allows(&self, url: &Url) -> bool {
         let host = url.host_str().unwrap_or_default();
-        self.allowed.contains(host) || place(url).is_some_and(|it| self.allowed.contains(&it))
+        let port = url.port_or_known_default().or((url.scheme() == "ssh").then_some(22));
+        self.allowed.contains(host)
+            || port.is_some_and(|port| self.allowed.contains(&format!("{host}:{port}")))
     }
 
     fn has_token(&self, url: &Url) -> bool {
@@ -207,9 +209,11 @@ mod tests {
             (SpecifiedBy::Others, "ssh://git@git.corp:22/", Everything, Everything),
             (SpecifiedBy::Others, "https://forge.corp:8443/", Everything, Everything),
             (SpecifiedBy::Others, "https://forge.corp/", HostLogin, Public),
+            (SpecifiedBy::Others, "https://web.corp/", Everything, Everything),
+            (SpecifiedBy::Others, "http://web.corp/", HostLogin, Public),
         ] {
             for (purpose, expected) in [(Purpose::Own, own), (Purpose::Published, published)] {
-                let allowed = ["git.corp", "forge.corp:8443"].map(str::to_owned);
+                let allowed = ["git.corp", "forge.corp:8443", "web.corp:443"].map(str::to_owned);
                 let rules = AccessRules::new(purpose, allowed);
                 rules.note_own(&"https://own.corp/x".parse().unwrap());
                 rules.note_own(&"ssh://git@ssh.corp/x".parse().unwrap());

@@ -98,7 +98,7 @@ impl MirrorHosts {
 
     fn allows(&self, host: &str) -> bool {
         let without_port = host.rsplit_once(':').map_or(host, |(name, _)| name);
-        self.allowed.contains(host) || self.allowed.contains(without_port)
+        [host, without_port, &format!("{host}:443")].iter().any(|it| self.allowed.contains(*it))
     }
 
     /// The location of the providers on a module's host: that in the mirror, if the mirror has modules from
