@@ -22,13 +22,13 @@ pub struct Locks {
 /// The text of blocks that only other releases of the tools understand, e.g. `module`.
 ///
 /// They stay before or after the providers, so that two programs that take turns writing the file
-/// do not move them.
+/// do not move them. Each block has a blank line before it.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct OtherBlocks {
     /// The blocks before the first provider.
-    pub before: Vec<String>,
+    pub before: String,
     /// The blocks after the first provider.
-    pub after: Vec<String>,
+    pub after: String,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

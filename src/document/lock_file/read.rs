@@ -70,7 +70,7 @@ impl Reader<'_> {
         let Locks { providers, other_blocks } = &mut self.locks;
         let side =
             if providers.is_empty() { &mut other_blocks.before } else { &mut other_blocks.after };
-        side.push(block.text.to_owned());
+        side.extend(["\n", block.text, "\n"]);
     }
 
     /// Reads a `provider` block. If its address is invalid, its content is not checked.

@@ -9,12 +9,10 @@ impl Locks {
     /// The exact text that `tool` would write, with the other blocks as they were read.
     pub fn render(&self, tool: Tool) -> String {
         let mut text = header(tool) + "\n# Manual edits may be lost in future updates.\n";
-        let as_read = |block: &String| format!("\n{block}\n");
-        text.extend(self.other_blocks.before.iter().map(as_read));
+        text.push_str(&self.other_blocks.before);
         let providers = self.providers.iter();
         text.extend(providers.map(|(addr, lock)| Block { addr, lock }.to_string()));
-        text.extend(self.other_blocks.after.iter().map(as_read));
-        text
+        text + &self.other_blocks.after
     }
 }
 
