@@ -1,4 +1,4 @@
-//! A child process that ends together with everything it started.
+//! A child process that ends together with everything it started, and the memory of this one.
 //!
 //! Floor 1. The callers, which know the program, decide what it may do.
 
@@ -19,6 +19,17 @@ fn running() -> MutexGuard<'static, Option<BTreeSet<u32>>> {
 /// may still wait for some of them.
 pub fn end_all() {
     running().take().into_iter().flatten().for_each(kill_group);
+}
+
+/// The bytes of memory that this process uses, without mapped files. Only known on Linux.
+pub fn own_memory() -> Option<u64> {
+    let status = std::fs::read("/proc/self/status").ok()?;
+    let status = String::from_utf8_lossy(&status);
+    let kib = |name| -> Option<u64> {
+        let value = status.lines().find_map(|line| line.strip_prefix(name))?;
+        value.split_whitespace().next()?.parse().ok()
+    };
+    Some((kib("RssAnon:")? + kib("VmSwap:").unwrap_or(0)) << 10)
 }
 
 /// A process and its helpers. Dropping it kills all of them if the process is still running.

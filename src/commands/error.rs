@@ -42,6 +42,8 @@ pub(super) enum CommandError {
     Unwritten(#[source] std::io::Error),
     #[error("interrupted")]
     Interrupted,
+    #[error("stopped, because the run needs more than {limit} MiB of memory")]
+    Memory { limit: u32 },
 }
 
 impl CommandError {
@@ -83,6 +85,9 @@ impl Failure for CommandError {
             Self::Client(source) => ExitCode::Local.hints(source.hints()),
             Self::Op(source) => source.advice(),
             Self::Login(source) => source.advice(),
+            Self::Memory { .. } => ExitCode::Local.hint(
+                "look for unusually large files in the repository or mirror; if they are needed, raise the limit with `PROVENDER_MEMORY_LIMIT=MIB`",
+            ),
             Self::Interrupted => ExitCode::Interrupted
                 .hint("finished work is kept; run the command again to continue"),
         }

@@ -1,4 +1,7 @@
-//! Stops the program cleanly on Ctrl-C and similar signals.
+//! Stops the program cleanly on Ctrl-C and similar signals, and if it takes too much memory.
+//!
+//! Each input has its own limit, but a repository can have any number of root modules, and a mirror any
+//! number of files. Only the memory of the whole process shows their sum.
 
 use std::sync::mpsc;
 use std::thread;
@@ -7,9 +10,10 @@ use std::time::Duration;
 use tokio::runtime::Builder;
 use tokio::sync::oneshot;
 
+use crate::commands::error::CommandError;
 use crate::disk::stop_waiting;
-use crate::failure::ExitCode;
-use crate::process::end_all;
+use crate::failure::Failure as _;
+use crate::process::{end_all, own_memory};
 use crate::ui::restore_terminal;
 
 /// How long blocking work may continue after an interruption to remove its temporary files. Any
@@ -20,45 +24,92 @@ pub(super) const WIND_DOWN: Duration = Duration::from_secs(2);
 const PATIENCE: Duration = Duration::from_secs(3);
 const LAST_WORDS: Duration = Duration::from_millis(500);
 
+/// How many MiB beyond its limit the program may use in that time.
+const LAST_MEMORY: u32 = 256;
+
 /// `timeout` sends its signal twice. Within this time, both count as one.
 const ECHO: Duration = Duration::from_millis(50);
 
+/// How often to look at the memory.
+const LOOK_AGAIN: Duration = Duration::from_millis(100);
+
 /// Resolves when the program is interrupted.
-pub(super) struct Interruption(oneshot::Receiver<()>);
+pub(super) struct Interruption(oneshot::Receiver<Cause>);
+
+#[derive(Debug, Clone, Copy)]
+enum Cause {
+    Signal,
+    /// The limit in MiB.
+    Memory(u32),
+}
+
+impl Cause {
+    async fn first(memory_limit: u32) -> Self {
+        tokio::select! {
+            () = signal() => Self::Signal,
+            () = memory_above(memory_limit) => Self::Memory(memory_limit),
+        }
+    }
+
+    fn error(self) -> CommandError {
+        match self {
+            Self::Signal => CommandError::Interrupted,
+            Self::Memory(limit) => CommandError::Memory { limit },
+        }
+    }
+}
 
 impl Interruption {
     /// Starts to watch for interruptions, on a separate thread so that neither computations nor a
     /// hanging disk can block it. If the program does not end soon after the first interruption,
-    /// calls `last_words` and ends the process. A second interruption ends it immediately.
-    pub(super) fn watch(last_words: impl FnOnce() + Send + 'static) -> Self {
+    /// calls `last_words` and ends the process. A second signal ends it immediately.
+    pub(super) fn watch(
+        memory_limit: u32,
+        last_words: impl FnOnce(CommandError) + Send + 'static,
+    ) -> Self {
         let (sender, receiver) = oneshot::channel();
         thread::spawn(move || {
             let runtime = match Builder::new_current_thread().enable_all().build() {
                 Ok(runtime) => runtime,
                 Err(error) => return log::debug!("cannot wait for interruptions: {error}"),
             };
-            runtime.block_on(async {
-                signal().await;
+            let cause = runtime.block_on(async {
+                let cause = Cause::first(memory_limit).await;
                 stop_waiting();
                 restore_terminal();
                 // The program may have ended in the meantime.
-                let _ended = sender.send(());
+                let _ended = sender.send(cause);
                 tokio::time::sleep(ECHO).await;
                 tokio::select! {
-                    () = signal() => {}
-                    () = tokio::time::sleep(PATIENCE) => say(last_words),
+                    () = signal() => return cause,
+                    () = tokio::time::sleep(PATIENCE) => {}
+                    () = memory_above(memory_limit.saturating_add(LAST_MEMORY)) => {}
                 }
+                say(move || last_words(cause.error()));
+                cause
             });
-            exit_now();
+            exit_now(&cause.error());
         });
         Self(receiver)
     }
 
-    pub(super) async fn happened(self) {
-        if self.0.await.is_err() {
-            std::future::pending::<()>().await;
+    pub(super) async fn happened(self) -> CommandError {
+        match self.0.await {
+            Ok(cause) => cause.error(),
+            Err(_) => std::future::pending().await,
         }
     }
+}
+
+/// Resolves when the program uses more than `limit` MiB. Never resolves where that is unknown.
+async fn memory_above(limit: u32) {
+    while let Some(bytes) = own_memory() {
+        if bytes >> 20 >= u64::from(limit) {
+            return;
+        }
+        tokio::time::sleep(LOOK_AGAIN).await;
+    }
+    std::future::pending::<()>().await;
 }
 
 /// Runs on its own thread with a time limit, because whatever blocks the program may also block its
@@ -74,9 +125,9 @@ fn say(last_words: impl FnOnce() + Send + 'static) {
 }
 
 #[expect(clippy::exit, reason = "nothing else ends a computation")]
-fn exit_now() {
+fn exit_now(error: &CommandError) {
     end_all();
-    std::process::exit(ExitCode::Interrupted.number().into());
+    std::process::exit(error.exit_code().number().into());
 }
 
 #[cfg(unix)]

@@ -18,7 +18,7 @@ use crate::commands::interrupt::{Interruption, WIND_DOWN, outlive_file_size_limi
 use crate::commands::other_tools::{hint, translated};
 use crate::commands::panics::caught;
 use crate::commands::{Cli, Command, GlobalArgs};
-use crate::config::{Environment, environment};
+use crate::config::{Environment, environment, memory_limit};
 use crate::failure::{ExitCode, Failure};
 use crate::process::end_all;
 use crate::ui::{
@@ -76,9 +76,9 @@ fn carry_out(
         return Err(CommandError::usage(error, "change its value, or unset it"));
     }
     let (command, last_printer) = (cli.command.name(), printer.clone());
-    let interruption = Interruption::watch(move || {
+    let interruption = Interruption::watch(memory_limit(environment), move |error| {
         last_printer.remove_bars();
-        report_failure(&last_printer, command, &CommandError::Interrupted);
+        report_failure(&last_printer, command, &error);
     });
     let context = Context::new(cli, environment, printer.clone())?;
     let runtime = runtime().map_err(CommandError::Runtime)?;
@@ -92,9 +92,9 @@ fn carry_out(
                 context.cache.trim().await;
                 result
             } => result,
-            () = interruption.happened() => {
+            error = interruption.happened() => {
                 printer.remove_bars();
-                Err(CommandError::Interrupted)
+                Err(error)
             }
         }
     });

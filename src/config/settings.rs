@@ -1,5 +1,5 @@
 //! Numeric settings that the tools read from the environment, with our defaults (facts/providers
-//! 1.20), and one of our own.
+//! 1.20), and our own.
 
 use std::time::Duration;
 
@@ -23,9 +23,7 @@ pub struct Patience {
 impl Patience {
     /// Reads the variables. As in the tools, only positive integers are accepted.
     pub fn from_environment(environment: &Environment) -> Self {
-        let number = |name| environment.get(name).and_then(|text| text.trim().parse().ok());
-        let positive =
-            |name, default: u32| number(name).filter(|&number| number > 0).unwrap_or(default);
+        let positive = |name, default| positive(environment, name, default);
         let seconds = |name, default| Duration::from_secs(positive(name, default).into());
         Self {
             // As in Terraform since 1.15.0, which accepts no other numbers (facts/providers 1.19).
@@ -36,6 +34,16 @@ impl Patience {
             stall_timeout: seconds(environment::PROVENDER_STALL_TIMEOUT, 30),
         }
     }
+}
+
+/// The memory that a run may use, in MiB.
+pub fn memory_limit(environment: &Environment) -> u32 {
+    positive(environment, environment::PROVENDER_MEMORY_LIMIT, 4096)
+}
+
+fn positive(environment: &Environment, name: &str, default: u32) -> u32 {
+    let number = environment.get(name).and_then(|text| text.trim().parse().ok());
+    number.filter(|&number| number > 0).unwrap_or(default)
 }
 
 #[cfg(test)]
