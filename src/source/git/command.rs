@@ -302,7 +302,7 @@ impl GitProgram {
             }
         }
         match source.git_access {
-            GitAccess::Users | GitAccess::UsersToThisServer => {}
+            GitAccess::Users => {}
             GitAccess::OfThisHost { .. } => access.removed.extend(LOGIN_VARIABLES),
             GitAccess::Guest(_) => {
                 let home = dir.join("home");

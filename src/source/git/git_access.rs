@@ -35,11 +35,9 @@ pub(super) const BEYOND_FENCE: &str = "beyond-the-fence";
 /// The user settings and credentials that git may use.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) enum GitAccess {
-    /// All of them.
+    /// All of them, but only for this server.
     #[default]
     Users,
-    /// All of them, but only for this server.
-    UsersToThisServer,
     /// The same, but without the variables that log in to any host, and ssh forwards nothing.
     OfThisHost {
         /// The setting `core.sshCommand`.
@@ -62,17 +60,20 @@ impl GitSource {
         let is_encrypted = self.address().starts_with("https:");
         let redirects = if is_encrypted { "[protocol \"http\"]\n\tallow = user\n" } else { "" };
         let own = match &self.git_access {
-            GitAccess::Users => "",
-            // The settings with the longest matching URL apply.
-            GitAccess::UsersToThisServer | GitAccess::OfThisHost { .. } => &format!(
-                "[http]\n\tfollowRedirects = false\n[http {}]\n\tfollowRedirects = false\n",
-                quoted(self.address())
-            ),
+            GitAccess::Users | GitAccess::OfThisHost { .. } => "",
             GitAccess::Guest(settings) => settings,
         };
         let alias = format!("[url {}]\n\tinsteadOf = {ALIAS}\n", quoted(self.address()));
         let alias = if self.is_replaced { &alias } else { "" };
-        format!("{redirects}{own}{alias}{}", self.fence())
+        format!("{redirects}{own}{alias}{}{}", self.without_redirects(), self.fence())
+    }
+
+    /// Settings that leave redirects to [`Trail`]. Git uses the last of those with the longest matching URL.
+    fn without_redirects(&self) -> String {
+        let scopes = self.redirected.iter().chain(&self.leads_to).map(Secret::expose);
+        let scopes = scopes.chain([self.address()]).map(|url| format!("http {}", quoted(url)));
+        let sections = scopes.chain(["http".to_owned()]);
+        sections.flat_map(|it| ["[".into(), it, "]\n\tfollowRedirects = false\n".into()]).collect()
     }
 
     /// Settings that make git fail before it sends a request to any other web address.
@@ -178,6 +179,8 @@ impl GitProgram {
         let source = GitSource { asked_at, ..source };
         let settings = self.settings_for(&source).await?;
         settings.refuse_gaps_in_fence()?;
+        let redirected = settings.urls_with("followredirects").map(Secret::new).collect();
+        let source = GitSource { redirected, ..source };
         let replacement = settings.replace(source.address())?;
         let (source, url, replacement) = match replacement {
             Some(it) if it.opens_disk && source.by == SpecifiedBy::Others => {
@@ -219,7 +222,7 @@ impl GitProgram {
         source: GitSource,
         Replacement { address, .. }: &Replacement,
     ) -> Result<GitSource, ModuleFetchError> {
-        let source = GitSource { git_access: GitAccess::UsersToThisServer, ..source };
+        let source = GitSource { git_access: GitAccess::Users, ..source };
         let Some(url) =
             Url::parse(address).ok().filter(|it| is_web(address) && it.authority().contains('@'))
         else {
@@ -249,7 +252,7 @@ impl GitProgram {
         let git_access = if is_web && !self.may_log_in(url, access, has_own_login) {
             GitAccess::Guest(self.guest().await?)
         } else if access == Access::Everything {
-            GitAccess::UsersToThisServer
+            GitAccess::Users
         } else if is_web && settings.have_login_for_any_host() {
             GitAccess::Guest(self.guest().await?)
         } else {
@@ -291,7 +294,7 @@ impl GitProgram {
     /// Says why, if git failed for want of credentials that `source` must not use.
     fn explained(&self, error: ModuleFetchError, source: &GitSource) -> ModuleFetchError {
         let is_restricted = match source.git_access {
-            GitAccess::Users | GitAccess::UsersToThisServer => false,
+            GitAccess::Users => false,
             GitAccess::OfThisHost { .. } => self.has_askpass,
             GitAccess::Guest(_) => true,
         };
@@ -379,8 +382,7 @@ impl GitProgram {
         let listed = workspace.git(Reach::Local, &list, Input::Nothing).await;
         // Git fails if no setting matches.
         let listed = String::from_utf8_lossy(&listed.unwrap_or_default()).into_owned();
-        let settings: String = listed.split('\0').filter_map(setting).collect();
-        Ok(settings + "[http]\n\tfollowRedirects = false\n")
+        Ok(listed.split('\0').filter_map(setting).collect())
     }
 
     /// The target of the server's redirect for a source.

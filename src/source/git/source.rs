@@ -46,6 +46,8 @@ pub struct GitSource {
     pub(super) is_replaced: bool,
     /// The result of the user's `insteadOf`, if git applies it itself. It can contain a password.
     pub(super) leads_to: Option<Secret>,
+    /// The URLs for which the user has the setting `followRedirects`.
+    pub(super) redirected: Vec<Secret>,
     /// Who specified the source.
     pub by: SpecifiedBy,
     /// The user settings and credentials that git may use.
@@ -132,6 +134,7 @@ impl GitSource {
             asked_at: None,
             is_replaced: false,
             leads_to: None,
+            redirected: Vec::new(),
             by: SpecifiedBy::User,
             git_access: GitAccess::Users,
         })
@@ -368,6 +371,7 @@ mod tests {
             asked_at: None,
             is_replaced: false,
             leads_to: None,
+            redirected: Vec::new(),
             by: SpecifiedBy::User,
             git_access: GitAccess::Users,
         };

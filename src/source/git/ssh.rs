@@ -30,7 +30,7 @@ impl SshVariables {
     pub(super) fn command_for(&self, access: &GitAccess, key: Option<&Path>) -> Option<String> {
         let (users, is_restricted) = match access {
             // Like the tools, this adds a key only to `GIT_SSH_COMMAND`.
-            GitAccess::Users | GitAccess::UsersToThisServer => (self.command.clone(), false),
+            GitAccess::Users => (self.command.clone(), false),
             GitAccess::OfThisHost { ssh_command } => {
                 let other = ssh_command.clone().or_else(|| self.program.as_deref().map(quoted));
                 (self.command.clone().or(other.filter(|_| key.is_none())), true)
@@ -95,7 +95,7 @@ mod tests {
             let got = ssh.command_for(&access, key.map(Path::new));
             let got = got.unwrap().replace(FIRST_OPTIONS, " FIRST");
             assert_eq!(got.replace(LAST_OPTIONS, " LAST"), expected);
-            assert_eq!(ssh.command_for(&GitAccess::UsersToThisServer, None), None);
+            assert_eq!(ssh.command_for(&GitAccess::Users, None), None);
         }
     }
 

@@ -85,15 +85,16 @@ impl UserSettings {
         })
     }
 
+    /// The URLs of all settings `http.URL.NAME`. `name` is in lower case.
+    pub(super) fn urls_with(&self, name: &str) -> impl Iterator<Item = &str> {
+        // A setting without a value has no line break.
+        let keys = self.0.split('\0').filter_map(|entry| entry.split('\n').next());
+        keys.filter_map(move |key| key.strip_prefix("http.")?.strip_suffix(name)?.strip_suffix('.'))
+    }
+
     /// Fails if a setting for a web address takes precedence over the one that keeps git from going there.
     pub(super) fn refuse_gaps_in_fence(&self) -> Result<(), ModuleFetchError> {
-        // A setting without a value has no line break.
-        let mut keys = self.0.split('\0').filter_map(|entry| entry.split('\n').next());
-        let is_gap = |key: &str| {
-            let url = key.strip_prefix("http.").and_then(|it| it.strip_suffix(".noepsv"));
-            url.is_some_and(is_web)
-        };
-        if !keys.any(is_gap) {
+        if !self.urls_with("noepsv").any(is_web) {
             return Ok(());
         }
         let error = "your git setting `http.URL.noEPSV` would let any server send git to that URL";
