@@ -3,7 +3,8 @@
 //! Floor 1. The callers, which know the program, decide what it may do.
 
 use std::collections::BTreeSet;
-use std::io;
+use std::fs::File;
+use std::io::{self, Read as _, Seek as _};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use tokio::process::{Child, Command};
@@ -21,15 +22,27 @@ pub fn end_all() {
     running().take().into_iter().flatten().for_each(kill_group);
 }
 
-/// The bytes of memory that this process uses, without mapped files. Only known on Linux.
-pub fn own_memory() -> Option<u64> {
-    let status = std::fs::read("/proc/self/status").ok()?;
-    let status = String::from_utf8_lossy(&status);
-    let kib = |name| -> Option<u64> {
-        let value = status.lines().find_map(|line| line.strip_prefix(name))?;
-        value.split_whitespace().next()?.parse().ok()
-    };
-    Some((kib("RssAnon:")? + kib("VmSwap:").unwrap_or(0)) << 10)
+/// Shows how much memory this process uses. Its file stays open, since a run can use up all descriptors.
+#[derive(Debug)]
+pub struct MemoryGauge(File);
+
+impl MemoryGauge {
+    /// `None` on other systems than Linux.
+    pub fn open() -> Option<Self> {
+        File::open("/proc/self/status").ok().map(Self)
+    }
+
+    /// The used bytes, without mapped files.
+    pub fn read(&self) -> Option<u64> {
+        let (mut file, mut status) = (&self.0, Vec::new());
+        file.rewind().and_then(|()| file.read_to_end(&mut status)).ok()?;
+        let status = String::from_utf8_lossy(&status);
+        let kib = |name| -> Option<u64> {
+            let value = status.lines().find_map(|line| line.strip_prefix(name))?;
+            value.split_whitespace().next()?.parse().ok()
+        };
+        Some((kib("RssAnon:")? + kib("VmSwap:").unwrap_or(0)) << 10)
+    }
 }
 
 /// A process and its helpers. Dropping it kills all of them if the process is still running.
@@ -79,24 +92,25 @@ fn own_group(command: &mut Command) {
     command.process_group(0);
 }
 
-/// Kills the group of a process, and the groups that its descendants have made, as `timeout` does.
+/// Kills the group of a process, its descendants, and the groups that they have made, as `timeout` does.
 #[cfg(unix)]
 fn kill_group(id: u32) {
-    use rustix::process::{Pid, Signal, kill_process_group};
+    use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 
-    let pid = |id: u32| Pid::from_raw(id.try_into().ok()?);
+    // Most processes lead no group, and some may have just ended.
+    let send = |id: u32, signal| {
+        let process = id.try_into().ok().and_then(Pid::from_raw);
+        let _ = process.map(|it| (kill_process_group(it, signal), kill_process(it, signal)));
+    };
     let mut tree = vec![id];
     let mut next = 0;
     while let Some(&parent) = tree.get(next) {
         // It must not start more of them meanwhile.
-        let _ = pid(parent).map(|leader| kill_process_group(leader, Signal::STOP));
+        send(parent, Signal::STOP);
         tree.extend(children(parent));
         next += 1;
     }
-    for leader in tree.into_iter().rev().filter_map(pid) {
-        // Most processes lead no group, and others may have just ended.
-        let _ = kill_process_group(leader, Signal::KILL);
-    }
+    tree.into_iter().rev().for_each(|id| send(id, Signal::KILL));
 }
 
 /// Only Linux lists them.
@@ -131,3 +145,25 @@ fn own_group(_command: &mut Command) {}
 
 #[cfg(not(unix))]
 fn kill_group(_id: u32) {}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use std::os::unix::process::ExitStatusExt as _;
+
+    use super::*;
+
+    #[test]
+    fn gauge_can_be_read_again() {
+        let gauge = MemoryGauge::open().unwrap();
+        gauge.read().unwrap();
+        let used = std::hint::black_box(vec![1_u8; 32 << 20]);
+        assert!(gauge.read().unwrap() > used.len() as u64);
+    }
+
+    #[test]
+    fn process_that_leads_no_group_is_killed() {
+        let mut child = std::process::Command::new("sleep").arg("20").spawn().unwrap();
+        kill_group(child.id());
+        assert_eq!(child.wait().unwrap().signal(), Some(9));
+    }
+}

@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 use crate::commands::error::CommandError;
 use crate::disk::stop_waiting;
 use crate::failure::Failure as _;
-use crate::process::{end_all, own_memory};
+use crate::process::{MemoryGauge, end_all};
 use crate::ui::restore_terminal;
 
 /// How long blocking work may continue after an interruption to remove its temporary files. Any
@@ -44,10 +44,10 @@ enum Cause {
 }
 
 impl Cause {
-    async fn first(memory_limit: u32) -> Self {
+    async fn first(gauge: Option<&MemoryGauge>, memory_limit: u32) -> Self {
         tokio::select! {
             () = signal() => Self::Signal,
-            () = memory_above(memory_limit) => Self::Memory(memory_limit),
+            () = memory_above(gauge, memory_limit) => Self::Memory(memory_limit),
         }
     }
 
@@ -68,13 +68,14 @@ impl Interruption {
         last_words: impl FnOnce(CommandError) + Send + 'static,
     ) -> Self {
         let (sender, receiver) = oneshot::channel();
+        let gauge = MemoryGauge::open();
         thread::spawn(move || {
             let runtime = match Builder::new_current_thread().enable_all().build() {
                 Ok(runtime) => runtime,
                 Err(error) => return log::debug!("cannot wait for interruptions: {error}"),
             };
             let cause = runtime.block_on(async {
-                let cause = Cause::first(memory_limit).await;
+                let cause = Cause::first(gauge.as_ref(), memory_limit).await;
                 stop_waiting();
                 restore_terminal();
                 // The program may have ended in the meantime.
@@ -83,7 +84,7 @@ impl Interruption {
                 tokio::select! {
                     () = signal() => return cause,
                     () = tokio::time::sleep(PATIENCE) => {}
-                    () = memory_above(memory_limit.saturating_add(LAST_MEMORY)) => {}
+                    () = memory_above(gauge.as_ref(), memory_limit.saturating_add(LAST_MEMORY)) => {}
                 }
                 say(move || last_words(cause.error()));
                 cause
@@ -102,14 +103,10 @@ impl Interruption {
 }
 
 /// Resolves when the program uses more than `limit` MiB. Never resolves where that is unknown.
-async fn memory_above(limit: u32) {
-    while let Some(bytes) = own_memory() {
-        if bytes >> 20 >= u64::from(limit) {
-            return;
-        }
+async fn memory_above(gauge: Option<&MemoryGauge>, limit: u32) {
+    while gauge.and_then(MemoryGauge::read).is_none_or(|bytes| bytes >> 20 < u64::from(limit)) {
         tokio::time::sleep(LOOK_AGAIN).await;
     }
-    std::future::pending::<()>().await;
 }
 
 /// Runs on its own thread with a time limit, because whatever blocks the program may also block its

@@ -18,7 +18,7 @@ use crate::commands::interrupt::{Interruption, WIND_DOWN, outlive_file_size_limi
 use crate::commands::other_tools::{hint, translated};
 use crate::commands::panics::caught;
 use crate::commands::{Cli, Command, GlobalArgs};
-use crate::config::{Environment, environment, memory_limit};
+use crate::config::{Environment, environment, invalid_number, memory_limit};
 use crate::failure::{ExitCode, Failure};
 use crate::process::end_all;
 use crate::ui::{
@@ -74,6 +74,10 @@ fn carry_out(
     if let Some(name) = environment.unreadable() {
         let error = format!("the environment variable `{name}` is not valid UTF-8");
         return Err(CommandError::usage(error, "change its value, or unset it"));
+    }
+    if let Some(name) = invalid_number(environment) {
+        let error = format!("the environment variable `{name}` is not a whole number above 0");
+        return Err(CommandError::usage(error, "write the number without a unit, or unset it"));
     }
     let (command, last_printer) = (cli.command.name(), printer.clone());
     let interruption = Interruption::watch(memory_limit(environment), move |error| {

@@ -23,7 +23,7 @@ pub struct Patience {
 impl Patience {
     /// Reads the variables. As in the tools, only positive integers are accepted.
     pub fn from_environment(environment: &Environment) -> Self {
-        let positive = |name, default| positive(environment, name, default);
+        let positive = |name, default| positive(environment, name).unwrap_or(default);
         let seconds = |name, default| Duration::from_secs(positive(name, default).into());
         Self {
             // As in Terraform since 1.15.0, which accepts no other numbers (facts/providers 1.19).
@@ -38,12 +38,18 @@ impl Patience {
 
 /// The memory that a run may use, in MiB.
 pub fn memory_limit(environment: &Environment) -> u32 {
-    positive(environment, environment::PROVENDER_MEMORY_LIMIT, 4096)
+    positive(environment, environment::PROVENDER_MEMORY_LIMIT).unwrap_or(4096)
 }
 
-fn positive(environment: &Environment, name: &str, default: u32) -> u32 {
-    let number = environment.get(name).and_then(|text| text.trim().parse().ok());
-    number.filter(|&number| number > 0).unwrap_or(default)
+/// A variable of our own that is set to something else than a positive integer.
+pub fn invalid_number(environment: &Environment) -> Option<&'static str> {
+    let names = [environment::PROVENDER_MEMORY_LIMIT, environment::PROVENDER_STALL_TIMEOUT];
+    let is_invalid = |name: &&str| positive(environment, name).is_none();
+    names.into_iter().filter(|name| environment.non_empty(name).is_some()).find(is_invalid)
+}
+
+fn positive(environment: &Environment, name: &str) -> Option<u32> {
+    environment.get(name)?.trim().parse().ok().filter(|&number| number > 0)
 }
 
 #[cfg(test)]

@@ -429,6 +429,8 @@ fn run_that_takes_too_much_memory_is_stopped() {
     scene.scene.cx.env("PROVENDER_MEMORY_LIMIT", "1");
     let outcome = scene.install("a", []).expect_code(1);
     assert!(outcome.stderr.contains("needs more than 1 MiB of memory"), "{outcome}");
+    scene.scene.cx.env("PROVENDER_MEMORY_LIMIT", "1GiB");
+    scene.install("a", []).expect_code(2);
 }
 
 /// A server that wants the password `hunter2`.
@@ -776,6 +778,26 @@ fn a_git_server_cannot_send_git_to_another_address() {
     }
     assert_eq!(inner.connections(), 0);
     assert!(!scene.requests().iter().any(|it| it.contains("a.pack")));
+}
+
+#[test]
+fn git_follows_no_redirect_whatever_the_user_has_set() {
+    let scene = ModuleScene::new();
+    let inner = crate::support::TestServer::empty();
+    let (server, target) = (scene.server.base_url(), inner.url("/secret"));
+    scene.server.route("/net.git/info/refs", Reply::redirect(&target));
+    serve_address_of_pack(&scene, scene.server.url("/evil.git/packs/a.pack"));
+    scene.server.route("/evil.git/packs/a.pack", Reply::redirect(&target));
+    let settings = format!(
+        "[url \"{server}/\"]\ninsteadOf = https://git.example/\n[http \"{server}\"]\nfollowRedirects\n[http \"{server}/evil.git/packs\"]\nfollowRedirects = true\n"
+    );
+    fs::write(scene.scene.cx.home().join(".gitconfig"), settings).unwrap();
+    for source in ["https://git.example/net.git".to_owned(), format!("{server}/evil.git")] {
+        scene.root("a", [("m", &format!("git::{source}?ref=main"))]);
+        mirror(&scene, &[]).expect_code(13);
+    }
+    assert!(scene.requests().iter().any(|it| it.contains("a.pack")));
+    assert_eq!(inner.connections(), 0);
 }
 
 #[test]
