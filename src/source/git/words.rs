@@ -34,7 +34,10 @@ impl Words {
 
     /// The last messages as one line, without progress, control characters and secrets.
     pub(super) fn text(self, passwords: &[Secret]) -> String {
-        let kept = String::from_utf8_lossy(&self.kept).into_owned().into_bytes();
+        // The rest of a line can start within a secret, which is then not recognised.
+        let is_cut = self.count > self.kept.len();
+        let kept = self.kept.splitn(2, |byte| is_cut && b"\n\r".contains(byte)).nth(is_cut.into());
+        let kept = String::from_utf8_lossy(kept.unwrap_or_default()).into_owned().into_bytes();
         let kept = passwords.iter().fold(kept, |kept, password| password.masked_in(kept));
         let text = String::from_utf8_lossy(&kept);
         let lines = text.split(['\n', '\r']).map(str::trim);
@@ -88,9 +91,19 @@ mod tests {
     }
 
     #[test]
+    fn no_part_of_a_secret_is_left_by_the_cut() {
+        for line in ["hunter2hunter2", "https://h/a.git?token=hunter2hunter2"] {
+            for shown in 1..line.len() {
+                let end = format!("{}last", "\n".repeat(KEPT - shown - 4));
+                assert_eq!(text(&format!("{}{line}{end}", "\n".repeat(2 * KEPT))), "last");
+            }
+        }
+    }
+
+    #[test]
     fn endless_messages_take_no_memory_and_come_to_an_end() {
         let mut words = Words::default();
-        let piece = vec![b'x'; 1 << 20];
+        let piece = b"xxx\n".repeat(1 << 18);
         let taken = (0..1000).take_while(|_| words.take(&piece).is_ok()).count();
         assert_eq!(taken, 64);
         assert!(words.kept.capacity() < 4 << 20);
