@@ -253,7 +253,7 @@ impl MirrorArgs {
         for share in self.shares(context).await? {
             let context = context.of_tool(share.tool);
             let filled = self.fill(&context, &share, &platforms, &receipt, store.clone());
-            summary.absorb(filled.await?);
+            summary.absorb(Box::pin(filled).await?);
         }
         if self.dry_run {
             if !context.printer.is_json() {

@@ -801,6 +801,25 @@ fn git_follows_no_redirect_whatever_the_user_has_set() {
 }
 
 #[test]
+fn default_branch_of_a_server_selects_none_of_the_users_settings() {
+    let scene = ModuleScene::new();
+    let (repository, other) = (scene.repository("net"), scene.repository("other"));
+    other.commit([("main.tf", "")], "v1");
+    git(&other.bare, &["branch", "--move", "main", "work/x"]);
+    git(&other.bare, &["update-server-info"]);
+    // No branch has this commit, so that git asks again from within the clone.
+    add_submodule(&repository, "sub", "../other.git", &"1".repeat(40));
+    repository.commit([("main.tf", "")], "v1");
+    let home = scene.scene.cx.home();
+    fs::write(home.join(".gitconfig"), "[includeIf \"onbranch:work/**\"]\npath = work\n").unwrap();
+    fs::write(home.join("work"), "[http]\nextraHeader = X-Secret: hunter2\n").unwrap();
+    scene.root("a", [("m", &repository.source("?ref=v1"))]);
+    let outcome = scene.install("a", []);
+    assert!(outcome.stderr.contains("`git fetch` failed"), "{outcome}");
+    assert!(scene.server.requests().iter().all(|it| it.header("x-secret").is_none()));
+}
+
+#[test]
 fn temporary_directory_cannot_be_in_the_mirror() {
     let mut scene = ModuleScene::new();
     scene.root("a", []);

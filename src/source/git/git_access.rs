@@ -131,8 +131,11 @@ impl Trail<'_> {
         if error.is_about_git_login() && self.first_try.take().is_some() {
             return Ok(());
         }
-        if !error.is_git_redirect() || self.hops == MAX_HOPS {
+        if !error.is_git_redirect() {
             return Err(self.git.explained(error, &self.source));
+        }
+        if self.hops == MAX_HOPS {
+            return Err(ModuleFetchError::TooManyHops { limit: MAX_HOPS });
         }
         let next = self.git.redirect(self.source()).await?.ok_or(error)?;
         let (address, login) = without_login(next.as_str())?;
@@ -406,7 +409,11 @@ impl GitProgram {
         if next.scheme() != "https" && next.scheme() != url.scheme() {
             return Err(ModuleFetchError::RefusedRedirection {
                 to: RedactedUrl::of(&next).to_string(),
-                reason: "it leads from https to an unencrypted connection",
+                reason: if is_web(next.as_str()) {
+                    "it leads from https to an unencrypted connection"
+                } else {
+                    "it is not a web address"
+                },
             });
         }
         Ok(Some(next))

@@ -7,7 +7,7 @@ use super::command::{GitProgram, Input, Reach, Workspace};
 use super::names::DEFAULT_BRANCH;
 use super::refs::{Head, Refs, head_of};
 use super::source::GitSource;
-use crate::disk::{self, RootedPath, on_blocking_pool};
+use crate::disk::{self, DiskError, RootedPath, on_blocking_pool};
 use crate::document::CommitId;
 use crate::failure::ExitCode;
 use crate::package::ModuleLimits;
@@ -81,8 +81,7 @@ impl GitProgram {
         let address = workspace.address_of(source);
         arguments.extend(["--", &address, "clone"]);
         workspace.git(Reach::Remote, &arguments, Input::Nothing).await?;
-        let head = disk::read_capped(&workspace.repository().join("HEAD"), HEAD_CAP)?;
-        let head = head_of(&String::from_utf8_lossy(&head));
+        let head = leave_branch(&workspace)?;
         let repository = Repository { workspace, head, mirrored: BTreeSet::new() };
         repository.check_indexes().await?;
         Ok(repository)
@@ -108,6 +107,17 @@ impl GitProgram {
             }
         }
     }
+}
+
+/// Returns what a new clone is on, and lets `HEAD` lead to the same commit without a local branch. The server
+/// names that branch, and could so choose the user's settings for `includeIf "onbranch:…"`.
+fn leave_branch(workspace: &Workspace) -> Result<Option<Head>, DiskError> {
+    let file = workspace.repository().join("HEAD");
+    let head = disk::read_capped(&file, HEAD_CAP)?;
+    if let Some(name) = head.strip_prefix(b"ref: refs/heads/") {
+        disk::write_atomically(&file, &[b"ref: refs/remotes/origin/", name].concat())?;
+    }
+    Ok(head_of(&String::from_utf8_lossy(&head)))
 }
 
 fn false_index() -> ModuleFetchError {
