@@ -113,9 +113,14 @@ fn kill_group(id: u32) {
     tree.into_iter().rev().for_each(|id| send(id, Signal::KILL));
 }
 
-/// Only Linux lists them.
+/// Only Linux lists them. The `/proc` of another namespace has other processes under the same ids.
 #[cfg(unix)]
 fn children(id: u32) -> Vec<u32> {
+    let own = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let ids = own.lines().find_map(|line| line.strip_prefix("NSpid:"));
+    if ids.is_some_and(|ids| ids.split_whitespace().count() > 1) {
+        return Vec::new();
+    }
     let threads = std::fs::read_dir(format!("/proc/{id}/task")).into_iter().flatten().flatten();
     let lists: String =
         threads.flat_map(|it| std::fs::read_to_string(it.path().join("children"))).collect();
