@@ -31,9 +31,9 @@ static COMMON: LazyLock<Regex> = LazyLock::new(|| {
     known(&format!(r"(?:{LETTER}|\.|{CLASS}){COUNT}|{GROUP}|[|^$]"))
 });
 
-/// Replacements that both interpret alike. Groups can be written as `$1` and `${1}`.
+/// Replacements that both interpret alike. Groups can be written as `$1` and `${1}`. For Go, `$1é` is one name.
 static COMMON_REPLACEMENT: LazyLock<Regex> =
-    LazyLock::new(|| known(r"[^$]|\$[0-9](?-u:\b)|\$\{[0-9]\}"));
+    LazyLock::new(|| known(r"[[:ascii:]&&[^$]]|\$[0-9](?-u:\b)|\$\{[0-9]\}"));
 
 /// A pattern for texts that consist only of parts like this one.
 fn known(part: &str) -> Regex {
@@ -129,6 +129,15 @@ fn result(pattern: &Regex, found: &Captures<'_>) -> Outcome {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn replacements_mean_the_same_in_go_or_are_not_known() {
+        for (new, is_known) in
+            [("v$1-${2}a", true), ("$1a", false), ("$1é", false), ("$1٣", false), ("$é", false)]
+        {
+            assert_eq!(COMMON_REPLACEMENT.is_match(new), is_known, "{new}");
+        }
+    }
 
     #[test]
     fn patterns_mean_the_same_in_go_or_are_not_known() {

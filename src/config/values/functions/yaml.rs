@@ -37,13 +37,13 @@ fn yamldecode(arguments: &Arguments<'_>) -> Outcome {
 }
 
 /// Whether the parser of the tools certainly reads the same in a text. It ends lines at more characters, and has
-/// its own rules for comments after quotes, for keys in braces, for the names of anchors, and for the ends of texts
+/// its own rules for comments after quotes, for the escape `\/`, for keys in braces, for the names of anchors, and for the ends of texts
 /// in blocks.
 fn is_read_alike(text: &str) -> bool {
     const ODD: [char; 5] = ['\u{7f}', '\u{85}', '\u{2028}', '\u{2029}', '\u{feff}'];
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     !text.contains(ODD)
-        && !["\"#", "'#", ":,", ":]", ":}"].iter().any(|it| text.contains(it))
+        && !["\"#", "'#", ":,", ":]", ":}", "\\/"].iter().any(|it| text.contains(it))
         && words_after(text, '?').chain(words_after(text, ':')).all(str::is_empty)
         && words_after(text, '&').all(|name| name.chars().all(|c| c == '&' || is_of_anchor(c)))
         && !ends_in_block(text)
