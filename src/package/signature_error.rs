@@ -1,5 +1,6 @@
 //! Why a signature does not prove a document.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::time::SystemTime;
 
@@ -101,6 +102,9 @@ impl Failure for SignatureError {
     }
 }
 
+/// How many keys a message names.
+const MOST_KEYS: usize = 5;
+
 fn unknown_issuer(issuers: &[String], listed: &[String], unfit: &[(String, Unfit)]) -> String {
     let mut text = format!("the signature is by {}", keys(issuers));
     let rest = match listed {
@@ -109,14 +113,17 @@ fn unknown_issuer(issuers: &[String], listed: &[String], unfit: &[(String, Unfit
         several => format!("the registry lists {}", keys(several)),
     };
     _ = write!(text, ", and {rest}");
-    for (id, reason) in unfit {
+    let reasons: BTreeMap<_, _> = unfit.iter().cloned().collect();
+    for (id, reason) in reasons.iter().take(MOST_KEYS) {
         _ = write!(text, "; `{id}` {reason}");
     }
     text
 }
 
 fn keys(ids: &[String]) -> String {
-    let quoted: Vec<String> = ids.iter().map(|id| format!("`{id}`")).collect();
+    let quoted: Vec<String> = ids.iter().take(MOST_KEYS).map(|id| format!("`{id}`")).collect();
+    let more = ids.len() - quoted.len();
+    let more = if more > 0 { format!(" and {more} more") } else { String::new() };
     let noun = if let [_] = ids { "key" } else { "keys" };
-    format!("{noun} {}", quoted.join(", "))
+    format!("{noun} {}{more}", quoted.join(", "))
 }
