@@ -206,11 +206,10 @@ fn tag_name<'t>(tag: Option<&'t Tag>, known: &[&str]) -> Result<&'t str, ValuePr
 fn scalar(text: &str, style: ScalarStyle, tag: Option<&Tag>) -> Outcome {
     const TAGS: &[&str] = &["binary", "bool", "float", "int", "null", "str", "timestamp"];
     match tag_name(tag, TAGS)? {
-        // The tools take an empty block for null.
-        "" if text.is_empty() && matches!(style, ScalarStyle::Literal | ScalarStyle::Folded) => {
-            Ok(Value::Null)
+        // For the tools, a block can be a number or null, too.
+        "" if !matches!(style, ScalarStyle::SingleQuoted | ScalarStyle::DoubleQuoted) => {
+            plain(text)
         }
-        "" if style == ScalarStyle::Plain => plain(text),
         "" | "str" => Ok(text.into()),
         _ => Err(ValueProblem::ToolOnly("a YAML value with a tag")),
     }
@@ -303,6 +302,18 @@ fn days(year: u16, month: u16) -> u16 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_quotes_keep_a_number_as_text() {
+        for (text, style, expected) in [
+            ("+1", ScalarStyle::Folded, "1"),
+            ("No", ScalarStyle::Literal, "false"),
+            ("+1\n", ScalarStyle::Literal, "+1\n"),
+            ("+1", ScalarStyle::SingleQuoted, "+1"),
+        ] {
+            assert_eq!(&*scalar(text, style, None).unwrap().as_text().unwrap(), expected);
+        }
+    }
 
     #[test]
     fn texts_that_the_tools_may_read_in_another_way_have_no_value() {
