@@ -8,6 +8,8 @@ use crate::source::ModuleFetchError;
 const KEPT: usize = 16 << 10;
 /// The maximum number of characters in an error message.
 const SHOWN: usize = 2000;
+/// Shorter parts of a password look like other words.
+const SHORTEST_PART: usize = 5;
 /// A server that sends more than this is not just reporting progress.
 const MOST: usize = 64 << 20;
 
@@ -38,16 +40,29 @@ impl Words {
         let is_cut = self.count > self.kept.len();
         let kept = self.kept.splitn(2, |byte| is_cut && b"\n\r".contains(byte)).nth(is_cut.into());
         let kept = String::from_utf8_lossy(kept.unwrap_or_default()).into_owned().into_bytes();
+        // Git trims and shortens lines before they arrive here.
+        let passwords: Vec<_> =
+            passwords.iter().map(|it| Secret::new(it.expose().trim())).collect();
         let kept = passwords.iter().fold(kept, |kept, password| password.masked_in(kept));
         let text = String::from_utf8_lossy(&kept);
         let lines = text.split(['\n', '\r']).map(str::trim);
         let lines = lines.filter(|line| !line.is_empty() && !is_progress(line));
+        let lines = lines.map(|line| masked_end(line, &passwords));
         let clean = |c: char| if c.is_control() { ' ' } else { c };
         let lines = lines.map(|line| line.chars().map(clean).collect::<String>());
         let text = masked(&lines.collect::<Vec<_>>().join("; "));
         let skipped = text.chars().count().saturating_sub(SHOWN);
         text.chars().skip(skipped).collect()
     }
+}
+
+/// Masks the start of a password at the end of a line.
+fn masked_end(line: &str, passwords: &[Secret]) -> String {
+    let is_start = |end: &str| passwords.iter().any(|it| it.expose().starts_with(end));
+    let starts =
+        line.char_indices().map(|(at, _)| at).filter(|at| line.len() - at >= SHORTEST_PART);
+    let mut found = starts.filter(|at| is_start(&line[*at..]));
+    found.next().map_or_else(|| line.to_owned(), |at| format!("{}***", &line[..at]))
 }
 
 fn is_progress(line: &str) -> bool {
@@ -66,13 +81,14 @@ mod tests {
     fn text(stderr: &str) -> String {
         let mut words = Words::default();
         words.take(stderr.as_bytes()).unwrap();
-        words.text(&[Secret::new("hunter2hunter2")])
+        words.text(&[Secret::new("hunter2hunter2 ")])
     }
 
     #[test]
     fn passwords_control_characters_and_progress_are_not_shown() {
         for (stderr, expected) in [
             ("remote: hunter2hunter2 has expired", "remote: *** has expired"),
+            ("remote: wrong hunter2hunter2\nfatal: hunter2hun\n", "remote: wrong ***; fatal: ***"),
             (
                 "fatal: unable to access 'https://u:secret@h/a.git/'\x1b[2J\nremote: no\n",
                 "fatal: unable to access 'https://***@h/a.git/' [2J; remote: no",
