@@ -31,6 +31,9 @@ pub(super) const WITHOUT_LFS: [&str; 4] =
 /// A lock and the package cache need all files, whatever the user's checkouts leave out.
 const ALL_FILES: [&str; 2] = ["lfs.fetchinclude=", "lfs.fetchexclude="];
 
+/// From a storage that the user's repositories share, a module would get any file whose digest it names.
+const OWN_STORAGE: &str = "lfs.storage=lfs";
+
 /// Makes git-lfs fail if it has anything to download.
 const OFFLINE: &str = "lfs.url=file:///not/available/offline";
 
@@ -89,6 +92,7 @@ impl GitProgram {
         let text = server.as_ref().map(|url| format!("[lfs]\n\turl = {}\n", quoted(url.as_str())));
         workspace.write_to_clone(".lfsconfig", &text.unwrap_or_default())?;
         filters.extend(ALL_FILES.map(str::to_owned));
+        filters.push(OWN_STORAGE.to_owned());
         filters.extend(self.http.is_none().then(|| OFFLINE.to_owned()));
         let withheld_from = match &self.http {
             Some(http) => server_of_others(http, source, server, &settings)?,
