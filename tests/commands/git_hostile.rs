@@ -820,6 +820,22 @@ fn default_branch_of_a_server_selects_none_of_the_users_settings() {
 }
 
 #[test]
+fn server_cannot_undo_the_users_change_to_https() {
+    let mut scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    repository.commit([("main.tf", "")], "v1");
+    let secure = crate::support::TestServer::empty();
+    secure.route("/net.git/info/refs", Reply::redirect(&scene.server.url("/net.git/info/refs")));
+    let settings = format!("[url \"{}/\"]\ninsteadOf = http://git.example/\n", secure.base_url());
+    fs::write(scene.scene.cx.home().join(".gitconfig"), settings).unwrap();
+    scene.scene.cx.env("GIT_SSL_CAINFO", secure.ca_file());
+    scene.root("a", [("m", "git::http://git.example/net.git")]);
+    let outcome = scene.install("a", []);
+    assert!(outcome.stderr.contains("from https to an unencrypted connection"), "{outcome}");
+    assert!(scene.requests().is_empty());
+}
+
+#[test]
 fn temporary_directory_cannot_be_in_the_mirror() {
     let mut scene = ModuleScene::new();
     scene.root("a", []);

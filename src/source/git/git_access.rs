@@ -345,6 +345,12 @@ impl GitProgram {
                 ..source
             });
         }
+        if url.scheme() == "git" {
+            let place = place_of(&url).unwrap_or_default();
+            let error = format!("`git://{place}` is only used if you specified it");
+            let hint = format!("pass `--allow-host {place}` if you trust that host");
+            return Err(ExitCode::Authentication.error(error).hint(hint).into());
+        }
         if !url.scheme().starts_with("http") || source.login.is_some() {
             return Err(ModuleFetchError::withheld(&url));
         }
@@ -390,7 +396,8 @@ impl GitProgram {
 
     /// The target of the server's redirect for a source.
     async fn redirect(&self, source: &GitSource) -> Result<Option<Url>, ModuleFetchError> {
-        let Some(url) = source.asked_url() else {
+        let replaced = source.leads_to.as_ref().map(Secret::expose).filter(|it| is_web(it));
+        let Some(url) = replaced.map_or_else(|| source.asked_url(), |it| it.parse().ok()) else {
             return Ok(None);
         };
         let workspace = self.workspace(Some(source)).await?;
