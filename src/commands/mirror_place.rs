@@ -114,7 +114,7 @@ impl Context<'_> {
         let text = place.to_string_lossy();
         if !has_files(&text) {
             return Err(CommandError::usage(
-                format!("cannot write a mirror to `{}`", start_of(&text)),
+                format!("this command cannot use a mirror at `{}`", start_of(&text)),
                 "use a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`",
             ));
         }
