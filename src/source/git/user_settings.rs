@@ -75,10 +75,10 @@ impl UserSettings {
         self.entries().rfind(|(name, _)| *name == key).map(|(_, it)| it).filter(|it| !it.is_empty())
     }
 
-    /// Whether git would send some credentials to any server that asks.
+    /// Whether git may send some credentials to any server that asks.
     pub(super) fn have_login_for_any_host(&self) -> bool {
         self.entries().any(|(key, value)| match for_any_host(key) {
-            Some(("http", "extraheader" | "sslcert")) => !value.is_empty(),
+            Some(("http", name)) => !value.is_empty() && !is_about_connection(name),
             // CI jobs often have a line of shell that prints the password.
             Some(("credential", "helper")) => value.contains("password="),
             Some(_) | None => false,
@@ -147,6 +147,14 @@ impl UserSettings {
     }
 }
 
+/// Whether a setting `http.NAME` is known to send no login. Git keeps adding settings, so all others count as logins.
+fn is_about_connection(name: &str) -> bool {
+    const STARTS: &str = "curloptresolve emptyauth followredirects keepalive lowspeed max minsessions noepsv \
+        pinnedpubkey postbuffer proactiveauth proxy receivepack retry schannel sslbackend sslca sslcipherlist \
+        ssltry sslverify sslversion uploadpack useragent version";
+    STARTS.split(' ').any(|start| name.starts_with(start))
+}
+
 /// Whether the start of an address, up to its `@`, ends with a password.
 fn has_password(start: &str) -> bool {
     let url = start.split_once("::").map_or(start, |(_, url)| url);
@@ -176,6 +184,23 @@ mod tests {
         ] {
             let settings = UserSettings(format!("file:config\0{entry}\0"));
             assert_eq!(settings.refuse_gaps_in_fence().is_err(), is_refused, "{entry}");
+        }
+    }
+
+    #[test]
+    fn only_known_settings_are_not_logins() {
+        for (entry, is_login) in [
+            ("http.cookiefile\n~/.cookies", true),
+            ("http.delegation\nalways", true),
+            ("http.https://*.sslcert\nme.pem", true),
+            ("http.nextyear\nx", true),
+            ("http.https://git.example/.cookiefile\n~/.cookies", false),
+            ("http.extraheader\n", false),
+            ("http.sslcainfo\nca.pem", false),
+            ("http.postbuffer\n500m", false),
+        ] {
+            let settings = UserSettings(format!("file:config\0{entry}\0"));
+            assert_eq!(settings.have_login_for_any_host(), is_login, "{entry}");
         }
     }
 
