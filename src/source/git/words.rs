@@ -39,10 +39,12 @@ impl Words {
         // The rest of a line can start within a secret, which is then not recognised.
         let is_cut = self.count > self.kept.len();
         let kept = self.kept.splitn(2, |byte| is_cut && b"\n\r".contains(byte)).nth(is_cut.into());
-        let kept = String::from_utf8_lossy(kept.unwrap_or_default()).into_owned().into_bytes();
-        // Git trims and shortens lines before they arrive here.
+        // Git trims, shortens and recodes lines before they arrive here.
+        let is_ascii = passwords.iter().all(|it| it.expose().is_ascii());
+        let plain = |text: &str| if is_ascii { text.to_owned() } else { in_any_encoding(text) };
+        let kept = plain(&String::from_utf8_lossy(kept.unwrap_or_default())).into_bytes();
         let passwords: Vec<_> =
-            passwords.iter().map(|it| Secret::new(it.expose().trim())).collect();
+            passwords.iter().map(|it| Secret::new(plain(it.expose()).trim())).collect();
         let kept = passwords.iter().fold(kept, |kept, password| password.masked_in(kept));
         let text = String::from_utf8_lossy(&kept);
         let lines = text.split(['\n', '\r']).map(str::trim);
@@ -54,6 +56,14 @@ impl Words {
         let skipped = text.chars().count().saturating_sub(SHOWN);
         text.chars().skip(skipped).collect()
     }
+}
+
+/// Replaces each run of characters outside of ASCII with one mark, so that their encoding does not matter.
+fn in_any_encoding(text: &str) -> String {
+    let mark = |c: char| if c.is_ascii() { c } else { char::REPLACEMENT_CHARACTER };
+    let mut marked: Vec<char> = text.chars().map(mark).collect();
+    marked.dedup_by(|next, last| !next.is_ascii() && !last.is_ascii());
+    marked.into_iter().collect()
 }
 
 /// Masks the start of a password at the end of a line.
@@ -103,6 +113,15 @@ mod tests {
             ),
         ] {
             assert_eq!(text(stderr), expected);
+        }
+    }
+
+    #[test]
+    fn recoded_password_is_not_shown() {
+        for repeated in ["pässwört".as_bytes(), "pÃ¤sswÃ¶rt".as_bytes(), b"p\xe4ssw\xf6rt"] {
+            let mut words = Words::default();
+            words.take(&[b"remote: ", repeated, b" is wrong"].concat()).unwrap();
+            assert_eq!(words.text(&[Secret::new("pässwört")]), "remote: *** is wrong");
         }
     }
 
