@@ -1,10 +1,9 @@
-//! A child process that ends together with everything it started, and the memory of this one.
+//! A child process that ends together with everything it started.
 //!
 //! Floor 1. The callers, which know the program, decide what it may do.
 
 use std::collections::BTreeSet;
-use std::fs::File;
-use std::io::{self, Read as _, Seek as _};
+use std::io;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use tokio::process::{Child, Command};
@@ -20,29 +19,6 @@ fn running() -> MutexGuard<'static, Option<BTreeSet<u32>>> {
 /// may still wait for some of them.
 pub fn end_all() {
     running().take().into_iter().flatten().for_each(kill_group);
-}
-
-/// Shows how much memory this process uses. Its file stays open, since a run can use up all descriptors.
-#[derive(Debug)]
-pub struct MemoryGauge(File);
-
-impl MemoryGauge {
-    /// `None` on other systems than Linux.
-    pub fn open() -> Option<Self> {
-        File::open("/proc/self/status").ok().map(Self)
-    }
-
-    /// The used bytes, without mapped files.
-    pub fn read(&self) -> Option<u64> {
-        let (mut file, mut status) = (&self.0, Vec::new());
-        file.rewind().and_then(|()| file.read_to_end(&mut status)).ok()?;
-        let status = String::from_utf8_lossy(&status);
-        let kib = |name| -> Option<u64> {
-            let value = status.lines().find_map(|line| line.strip_prefix(name))?;
-            value.split_whitespace().next()?.parse().ok()
-        };
-        Some((kib("RssAnon:")? + kib("VmSwap:").unwrap_or(0)) << 10)
-    }
 }
 
 /// A process and its helpers. Dropping it kills all of them if the process is still running.
@@ -156,14 +132,6 @@ mod tests {
     use std::os::unix::process::ExitStatusExt as _;
 
     use super::*;
-
-    #[test]
-    fn gauge_can_be_read_again() {
-        let gauge = MemoryGauge::open().unwrap();
-        gauge.read().unwrap();
-        let used = std::hint::black_box(vec![1_u8; 32 << 20]);
-        assert!(gauge.read().unwrap() > used.len() as u64);
-    }
 
     #[test]
     fn process_that_leads_no_group_is_killed() {

@@ -74,8 +74,10 @@ impl Failure for CommandError {
             Self::ProjectFile(source) => source.advice(),
             Self::NoSuchDirectory { .. }
             | Self::CurrentDirectory(_)
-            | Self::Runtime(_)
             | Self::OwnPath(_) => ExitCode::Local.into(),
+            Self::Runtime(_) => {
+                ExitCode::Local.hint("raise the limits on processes and open files; `ulimit -u -n` shows them")
+            }
             Self::Panic { .. } => {
                 ExitCode::Local.hint("please report it, including the command that you ran")
             }

@@ -3,6 +3,8 @@
 //! Each input has its own limit, but a repository can have any number of root modules, and a mirror any
 //! number of files. Only the memory of the whole process shows their sum.
 
+use std::fs::File;
+use std::io::{self, Read as _, Seek as _};
 use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
@@ -13,7 +15,7 @@ use tokio::sync::oneshot;
 use crate::commands::error::CommandError;
 use crate::disk::stop_waiting;
 use crate::failure::Failure as _;
-use crate::process::{MemoryGauge, end_all};
+use crate::process::end_all;
 use crate::ui::restore_terminal;
 
 /// How long blocking work may continue after an interruption to remove its temporary files. Any
@@ -66,14 +68,11 @@ impl Interruption {
     pub(super) fn watch(
         memory_limit: u32,
         last_words: impl FnOnce(CommandError) + Send + 'static,
-    ) -> Self {
+    ) -> io::Result<Self> {
         let (sender, receiver) = oneshot::channel();
         let gauge = MemoryGauge::open();
-        thread::spawn(move || {
-            let runtime = match Builder::new_current_thread().enable_all().build() {
-                Ok(runtime) => runtime,
-                Err(error) => return log::debug!("cannot wait for interruptions: {error}"),
-            };
+        let runtime = Builder::new_current_thread().enable_all().build()?;
+        thread::Builder::new().spawn(move || {
             let cause = runtime.block_on(async {
                 let cause = Cause::first(gauge.as_ref(), memory_limit).await;
                 stop_waiting();
@@ -90,8 +89,8 @@ impl Interruption {
                 cause
             });
             exit_now(&cause.error());
-        });
-        Self(receiver)
+        })?;
+        Ok(Self(receiver))
     }
 
     pub(super) async fn happened(self) -> CommandError {
@@ -99,6 +98,29 @@ impl Interruption {
             Ok(cause) => cause.error(),
             Err(_) => std::future::pending().await,
         }
+    }
+}
+
+/// Shows how much memory this process uses. Its file stays open, since a run can use up all descriptors.
+#[derive(Debug)]
+struct MemoryGauge(File);
+
+impl MemoryGauge {
+    /// `None` on other systems than Linux.
+    fn open() -> Option<Self> {
+        File::open("/proc/self/status").ok().map(Self)
+    }
+
+    /// The used bytes, without mapped files.
+    fn read(&self) -> Option<u64> {
+        let (mut file, mut status) = (&self.0, Vec::new());
+        file.rewind().and_then(|()| file.read_to_end(&mut status)).ok()?;
+        let status = String::from_utf8_lossy(&status);
+        let kib = |name| -> Option<u64> {
+            let value = status.lines().find_map(|line| line.strip_prefix(name))?;
+            value.split_whitespace().next()?.parse().ok()
+        };
+        Some((kib("RssAnon:")? + kib("VmSwap:").unwrap_or(0)) << 10)
     }
 }
 
@@ -113,12 +135,12 @@ async fn memory_above(gauge: Option<&MemoryGauge>, limit: u32) {
 /// output.
 fn say(last_words: impl FnOnce() + Send + 'static) {
     let (sender, said) = mpsc::channel();
-    thread::spawn(move || {
+    let speaker = thread::Builder::new().spawn(move || {
         last_words();
         sender.send(())
     });
     // Logging a failure would block, too.
-    let _said = said.recv_timeout(LAST_WORDS);
+    let _said = speaker.map(|_| said.recv_timeout(LAST_WORDS));
 }
 
 #[expect(clippy::exit, reason = "nothing else ends a computation")]
@@ -166,9 +188,22 @@ async fn signal() {
 }
 
 /// If signals cannot be caught, the system's default action applies, so wait forever.
-async fn ignore_unavailable(result: std::io::Result<()>) {
+async fn ignore_unavailable(result: io::Result<()>) {
     if let Err(error) = result {
         log::debug!("cannot wait for the interrupt signal: {error}");
         std::future::pending::<()>().await;
+    }
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn gauge_can_be_read_again() {
+        let gauge = MemoryGauge::open().unwrap();
+        gauge.read().unwrap();
+        let used = std::hint::black_box(vec![1_u8; 32 << 20]);
+        assert!(gauge.read().unwrap() > used.len() as u64);
     }
 }

@@ -84,6 +84,7 @@ fn carry_out(
         last_printer.remove_bars();
         report_failure(&last_printer, command, &error);
     });
+    let interruption = interruption.map_err(CommandError::Runtime)?;
     let context = Context::new(cli, environment, printer.clone())?;
     let runtime = runtime().map_err(CommandError::Runtime)?;
     let result = runtime.block_on(async {
