@@ -27,7 +27,8 @@ use crate::config::{
 use crate::document::{FileNames, KnownSigners};
 use crate::failure::ExitCode;
 use crate::http::{
-    AccessRules, Client, ClientIdentity, ClientOptions, Login, NoProxy, Purpose, RetryPolicy,
+    AccessRules, AllowedHosts, Client, ClientIdentity, ClientOptions, Login, NoProxy, Purpose,
+    RetryPolicy,
 };
 use crate::ops::{
     Fetcher, ModuleOrigins, OfferedModules, OpError, PackageSizes, Reporter, SeenSigners,
@@ -75,7 +76,7 @@ pub(super) struct Context<'e> {
     variables: Vec<GivenVariable>,
     ca_files: Vec<PathBuf>,
     client_identity: Option<ClientIdentity>,
-    pub(super) allowed_hosts: Vec<String>,
+    pub(super) allowed_hosts: AllowedHosts,
     is_recursive: bool,
     /// Directories that `--recursive` skips.
     pub(super) excluded: Vec<DirPattern>,
@@ -180,7 +181,7 @@ impl<'e> Context<'e> {
             variables,
             ca_files,
             client_identity,
-            allowed_hosts: args.allow_host.clone(),
+            allowed_hosts: args.allow_host.iter().cloned().collect(),
             is_recursive: shared.is_recursive,
             excluded,
             project,
@@ -498,7 +499,7 @@ impl<'e> Context<'e> {
         }
         let credentials = CredentialsPlaces::of(self).credentials(self.environment, &config);
         let with_token = credentials.hosts().filter(|host| credentials.configured(host).is_some());
-        let access = AccessRules::new(purpose, self.allowed_hosts.iter().cloned());
+        let access = AccessRules::new(purpose, self.allowed_hosts.clone());
         let access = access.with_tokens(with_token.map(|host| host.url("/")));
         let http = self.http_with(self.logins(from), access)?;
         let rules = self.proof_rules(tool, &self.signer_files(keys))?.with_named_alone();

@@ -57,11 +57,28 @@ pub enum Purpose {
     Mended,
 }
 
+/// The values of `--allow-host`: `HOST` for all ports, or `HOST:PORT`.
+#[derive(Debug, Clone, Default)]
+pub struct AllowedHosts(BTreeSet<String>);
+
+impl FromIterator<String> for AllowedHosts {
+    fn from_iter<I: IntoIterator<Item = String>>(values: I) -> Self {
+        Self(values.into_iter().collect())
+    }
+}
+
+impl AllowedHosts {
+    pub fn contains(&self, url: &Url) -> bool {
+        let host = url.host_str().unwrap_or_default();
+        let port = url.port_or_known_default().or((url.scheme() == "ssh").then_some(22));
+        self.0.contains(host) || port.is_some_and(|port| self.0.contains(&format!("{host}:{port}")))
+    }
+}
+
 #[derive(Debug, Default)]
 pub struct AccessRules {
     purpose: Purpose,
-    /// `HOST` for all ports, or `HOST:PORT`.
-    allowed: BTreeSet<String>,
+    allowed: AllowedHosts,
     /// The servers for which the user has a token, as `HOST` for the default port or `HOST:PORT`.
     with_token: BTreeSet<String>,
     /// The servers that the user has named, with their schemes. Only a certificate proves that a name
@@ -72,9 +89,8 @@ pub struct AccessRules {
 }
 
 impl AccessRules {
-    /// `allowed` are the hosts that the user allows: `HOST` for all ports, or `HOST:PORT`.
-    pub fn new(purpose: Purpose, allowed: impl IntoIterator<Item = String>) -> Self {
-        Self { purpose, allowed: allowed.into_iter().collect(), ..Self::default() }
+    pub fn new(purpose: Purpose, allowed: AllowedHosts) -> Self {
+        Self { purpose, allowed, ..Self::default() }
     }
 
     /// The same rules for a user who has tokens for these servers.
@@ -110,7 +126,7 @@ impl AccessRules {
 
     pub fn access(&self, by: SpecifiedBy, url: &Url) -> Access {
         match (by, self.purpose) {
-            (_, _) if self.allows(url) => Access::Everything,
+            (_, _) if self.allowed.contains(url) => Access::Everything,
             (_, Purpose::Own | Purpose::Published) if self.has_token(url) => Access::Everything,
             (SpecifiedBy::User, Purpose::Own | Purpose::Published) => Access::Everything,
             (_, Purpose::Own) if self.is_own(url) => Access::Everything,
@@ -123,7 +139,7 @@ impl AccessRules {
     /// Like [`Self::access`]. The user's cloud credentials are not for every bucket on a server that they name.
     pub fn access_to_bucket(&self, by: SpecifiedBy, url: &Url) -> Access {
         let most = match self.purpose {
-            _ if by == SpecifiedBy::User || self.allows(url) => Access::Everything,
+            _ if by == SpecifiedBy::User || self.allowed.contains(url) => Access::Everything,
             Purpose::Own => Access::HostLogin,
             Purpose::Published | Purpose::Mended => Access::Network,
         };
@@ -133,7 +149,7 @@ impl AccessRules {
     /// What a request may use if another server gets the answer, as with the token server of an OCI
     /// registry. `receiver` is what requests to that server may use.
     pub fn access_on_behalf_of(&self, receiver: Access, url: &Url) -> Access {
-        match (receiver == Access::Everything, self.allows(url)) {
+        match (receiver == Access::Everything, self.allowed.contains(url)) {
             (true, true) => Access::Everything,
             (true, false) => self.access(SpecifiedBy::Others, url).min(Access::Network),
             (false, true) => Access::Network,
@@ -143,14 +159,7 @@ impl AccessRules {
 
     /// Whether to send the registry at `url` its token.
     pub fn allows_token(&self, url: &Url) -> bool {
-        self.purpose != Purpose::Mended || self.allows(url)
-    }
-
-    fn allows(&self, url: &Url) -> bool {
-        let host = url.host_str().unwrap_or_default();
-        let port = url.port_or_known_default().or((url.scheme() == "ssh").then_some(22));
-        self.allowed.contains(host)
-            || port.is_some_and(|port| self.allowed.contains(&format!("{host}:{port}")))
+        self.purpose != Purpose::Mended || self.allowed.contains(url)
     }
 
     fn has_token(&self, url: &Url) -> bool {
@@ -214,7 +223,7 @@ mod tests {
         ] {
             for (purpose, expected) in [(Purpose::Own, own), (Purpose::Published, published)] {
                 let allowed = ["git.corp", "forge.corp:8443", "web.corp:443"].map(str::to_owned);
-                let rules = AccessRules::new(purpose, allowed);
+                let rules = AccessRules::new(purpose, allowed.into_iter().collect());
                 rules.note_own(&"https://own.corp/x".parse().unwrap());
                 rules.note_own(&"ssh://git@ssh.corp/x".parse().unwrap());
                 assert_eq!(rules.access(by, &url.parse().unwrap()), expected, "{by:?} {url}");
@@ -224,7 +233,7 @@ mod tests {
 
     #[test]
     fn registries_that_only_modules_of_others_need_are_not_the_users() {
-        let rules = AccessRules::new(Purpose::Own, []);
+        let rules = AccessRules::new(Purpose::Own, AllowedHosts::default());
         let [own, both, others] = ["own", "both", "others"]
             .map(|host| format!("https://{host}.corp/").parse::<Url>().unwrap());
         for url in [&both, &others] {
@@ -240,7 +249,8 @@ mod tests {
 
     #[test]
     fn addresses_in_a_mirror_are_never_the_users_own() {
-        let rules = AccessRules::new(Purpose::Mended, ["git.corp".to_owned()]);
+        let rules =
+            AccessRules::new(Purpose::Mended, AllowedHosts::from_iter(["git.corp".to_owned()]));
         rules.note_own(&"https://own.corp/".parse().unwrap());
         for (url, access, allows_token) in [
             ("https://a.corp/", Access::Public, false),
@@ -257,7 +267,9 @@ mod tests {
     #[test]
     fn a_token_allows_no_other_web_server_of_its_host_and_no_bucket() {
         let server: Url = "https://forge.corp/".parse().unwrap();
-        let rules = |purpose| AccessRules::new(purpose, []).with_tokens([server.clone()]);
+        let rules = |purpose| {
+            AccessRules::new(purpose, AllowedHosts::default()).with_tokens([server.clone()])
+        };
         for (url, access) in [
             ("https://forge.corp/a.zip", Access::Everything),
             ("ssh://git@forge.corp:2222/a.git", Access::Everything),
@@ -280,7 +292,8 @@ mod tests {
     #[test]
     fn a_server_cannot_have_the_certificate_shown_to_another_one_on_its_behalf() {
         use Access::{Everything, HostLogin, Network, Public};
-        let rules = AccessRules::new(Purpose::Own, ["allowed.corp".to_owned()]);
+        let rules =
+            AccessRules::new(Purpose::Own, AllowedHosts::from_iter(["allowed.corp".to_owned()]));
         rules.note_own(&"https://own.corp".parse().unwrap());
         for (url, for_users, for_others) in [
             ("https://own.corp", Network, Public),
@@ -294,7 +307,8 @@ mod tests {
 
     #[test]
     fn naming_a_server_does_not_allow_its_buckets() {
-        let rules = AccessRules::new(Purpose::Own, ["allowed.corp".to_owned()]);
+        let rules =
+            AccessRules::new(Purpose::Own, AllowedHosts::from_iter(["allowed.corp".to_owned()]));
         for (url, access) in
             [("https://own.corp", Access::HostLogin), ("https://allowed.corp", Access::Everything)]
         {

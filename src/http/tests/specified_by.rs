@@ -7,7 +7,8 @@ use crate::http::{AccessRules, Client, ClientOptions, GetRequest, HttpError};
 use crate::http::{Proxies, Purpose, SpecifiedBy};
 
 fn client() -> Client {
-    let access = Arc::new(AccessRules::new(Purpose::Published, []));
+    let access =
+        Arc::new(AccessRules::new(Purpose::Published, crate::http::AllowedHosts::default()));
     let options = ClientOptions { access, proxies: Proxies::None, ..ClientOptions::default() };
     Client::new(options).unwrap()
 }

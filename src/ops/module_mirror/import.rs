@@ -31,6 +31,7 @@ use crate::address::{ModuleAddr, PackagePlace, RemoteModule};
 use crate::disk::{self, DiskError, TempFile};
 use crate::document::{KeptFile, ModuleEvidence, ServicePath};
 use crate::failure::{ExitCode, Failure as _};
+use crate::http::AllowedHosts;
 use crate::http::SpecifiedBy;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::decision::take_postponed;
@@ -55,7 +56,7 @@ pub struct ImportRequest<'i> {
     /// What to leave out.
     pub except: &'i KnownModules,
     /// Hosts that a disk can add: `HOST` for all ports, or `HOST:PORT`.
-    pub allowed_hosts: &'i [String],
+    pub allowed_hosts: &'i AllowedHosts,
 }
 
 /// Copies all modules of another mirror that are missing in `to`.
@@ -67,11 +68,11 @@ pub async fn import_modules(
     ImportRequest { from, except, allowed_hosts }: ImportRequest<'_>,
 ) -> (Vec<ModuleOutcome>, Vec<OpError>) {
     let packages = Packages::new(origins, to, reporter, request);
-    let (found, mirror, allowed) = (from.clone(), packages.store.clone(), allowed_hosts.to_vec());
+    let (found, mirror, allowed) = (from.clone(), packages.store.clone(), allowed_hosts.clone());
     let found = on_blocking_pool(move || {
         let inventory = ModuleInventory::of(&found)?;
         let denied = denied_in(&found, &inventory);
-        Ok::<_, StoreError>((inventory, denied, MirrorHosts::of(&mirror, &allowed)?))
+        Ok::<_, StoreError>((inventory, denied, MirrorHosts::of(&mirror, allowed)?))
     });
     let (inventory, denied, hosts) = match found.await {
         Ok(found) => found,

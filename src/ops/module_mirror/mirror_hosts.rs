@@ -11,6 +11,7 @@ use super::far_side::{note_registry, target_of};
 use crate::address::{ModuleAddr, PackagePlace};
 use crate::disk::RootedPath;
 use crate::document::ServicePath;
+use crate::http::AllowedHosts;
 use crate::store::{MirrorInventory, ModuleInventory, ModuleMirror, StoreError};
 
 /// What a mirror replaces for its clients.
@@ -26,13 +27,12 @@ pub(super) struct MirrorHosts {
     known: Option<BTreeSet<(ServerKind, String)>>,
     /// The registries, each with the location of its providers, if that is known.
     registries: BTreeMap<String, Option<ServicePath>>,
-    /// `HOST` for all ports, or `HOST:PORT`.
-    allowed: BTreeSet<String>,
+    allowed: AllowedHosts,
 }
 
 impl MirrorHosts {
     /// The hosts in `mirror`, and those that the user allows. Blocks.
-    pub(super) fn of(mirror: &ModuleMirror, allowed: &[String]) -> Result<Self, StoreError> {
+    pub(super) fn of(mirror: &ModuleMirror, allowed: AllowedHosts) -> Result<Self, StoreError> {
         let inventory = ModuleInventory::of(mirror)?;
         let mut registries = BTreeMap::new();
         for (addr, _, dir) in &inventory.modules {
@@ -55,11 +55,7 @@ impl MirrorHosts {
         let known = of_registries
             .chain(places(ServerKind::Repositories, &inventory.repositories))
             .chain(places(ServerKind::Archives, &inventory.archives));
-        Ok(Self {
-            known: (!is_new).then(|| known.collect()),
-            registries,
-            allowed: allowed.iter().cloned().collect(),
-        })
+        Ok(Self { known: (!is_new).then(|| known.collect()), registries, allowed })
     }
 
     pub(super) fn expect_registry(&self, addr: &ModuleAddr) -> Result<(), ModuleMirrorError> {
@@ -97,8 +93,7 @@ impl MirrorHosts {
     }
 
     fn allows(&self, host: &str) -> bool {
-        let without_port = host.rsplit_once(':').map_or(host, |(name, _)| name);
-        [host, without_port, &format!("{host}:443")].iter().any(|it| self.allowed.contains(*it))
+        format!("https://{host}/").parse().is_ok_and(|url| self.allowed.contains(&url))
     }
 
     /// The location of the providers on a module's host: that in the mirror, if the mirror has modules from
