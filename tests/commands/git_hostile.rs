@@ -801,6 +801,22 @@ fn git_follows_no_redirect_whatever_the_user_has_set() {
 }
 
 #[test]
+fn server_cannot_replace_a_commit_whatever_the_user_has_set() {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    let good = repository.commit([("main.tf", "# good")], "v1");
+    git(&repository.work, &["checkout", "--quiet", "--orphan", "evil"]);
+    let evil = repository.commit([("main.tf", "# evil")], "v2");
+    git(&repository.bare, &["replace", &good, &evil]);
+    git(&repository.bare, &["update-server-info"]);
+    let settings = "[core]\nuseReplaceRefs = true\n[remote \"origin\"]\nfetch = +refs/replace/*:refs/replace/*\n";
+    fs::write(scene.scene.cx.home().join(".gitconfig"), settings).unwrap();
+    scene.root("a", [("m", &repository.source(&format!("?ref={good}")))]);
+    scene.install("a", []).expect_code(0);
+    assert_eq!(scene.content("a", "m/main.tf"), "# good");
+}
+
+#[test]
 fn default_branch_of_a_server_selects_none_of_the_users_settings() {
     let scene = ModuleScene::new();
     let (repository, other) = (scene.repository("net"), scene.repository("other"));

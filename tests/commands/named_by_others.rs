@@ -442,6 +442,16 @@ fn git_lfs_gets_all_files_whatever_the_user_skips() {
 }
 
 #[test]
+fn git_lfs_does_not_use_the_storage_of_the_users_repositories() {
+    let guarded = Guarded::new();
+    let filter = "cat >/dev/null; git config lfs.storage";
+    let repository = with_large_file(&guarded, filter, "[lfs]\nstorage = /shared\n");
+    guarded.scene.cx.write("main.tf", call("m", &repository));
+    guarded.scene.run(["install"]).expect_code(0);
+    assert_eq!(guarded.scene.cx.read(".terraform/modules/m/big"), "lfs\n");
+}
+
+#[test]
 fn failure_of_git_lfs_without_logins_says_how_to_allow_them() {
     let guarded = Guarded::new();
     with_large_file(&guarded, "echo batch response: not found >&2; exit 1", "");

@@ -51,13 +51,14 @@ use crate::source::module::STALL_HINT;
 
 /// Settings for every call. Nothing is synced to disk, since lost data can be fetched again.
 /// Servers must not send git to other addresses, whose answers `mirror` would publish.
-const SETTINGS: [&str; 15] = [
+const SETTINGS: [&str; 16] = [
     "safe.bareRepository=explicit",
     "core.hooksPath=/dev/null",
     "core.fsmonitor=false",
     "core.askPass=",
     "core.fsync=none",
     "core.logAllRefUpdates=false",
+    "core.useReplaceRefs=false",
     "protocol.ext.allow=never",
     "transfer.bundleURI=false",
     "fetch.uriProtocols=",
@@ -505,7 +506,8 @@ impl Workspace {
         let words = words.unwrap_or_else(|| status.to_string());
         if words.contains(BEYOND_FENCE) {
             let error = format!("stopped `git {step}`: the server sent it to another address");
-            return Err(ExitCode::Verification.error(error).into());
+            let hint = "an honest server does not do that; also check that your global git settings have no `remote.origin.url`";
+            return Err(ExitCode::Verification.error(error).hint(hint).into());
         }
         Err(ModuleFetchError::Git { step, words })
     }
