@@ -264,15 +264,6 @@ impl ProviderProofs {
         ids.filter(|id| self.signer_of(id).is_some_and(|it| !keys.contains(&it))).collect()
     }
 
-    /// The versions of which no record is proved. Blocks for a few milliseconds for each version.
-    pub fn flawed_versions(&self) -> BTreeSet<Version> {
-        let is_flawed = |version: &&Version| {
-            let proof = self.prove(version);
-            self.records_of(version).iter().all(|it| proof.flaw_of(it).is_some())
-        };
-        self.records.keys().filter(is_flawed).cloned().collect()
-    }
-
     /// Whether a key was ever revoked.
     pub fn is_revoked(&self, fingerprint: &str) -> bool {
         self.revoked.contains(fingerprint)

@@ -66,6 +66,16 @@ impl ModuleMirror {
         Ok(stored.into_iter().chain(self.listed(addr)?).collect())
     }
 
+    /// The versions that are in the list and have all their files. Blocks.
+    pub fn complete_versions(
+        &self,
+        addr: &ModuleAddr,
+    ) -> Result<BTreeSet<ModuleVersion>, StoreError> {
+        let is_there =
+            |it: &_| matches!(self.present_module(addr, it, PresentCheck::Size), Ok(Some(_)));
+        Ok(self.listed(addr)?.into_iter().filter(is_there).collect())
+    }
+
     /// Other spellings of `version` that clients can get in its place, such as `1.0.0+x`. Blocks.
     pub fn twins(
         &self,

@@ -113,6 +113,12 @@ fn disk_cannot_hide_all_versions_of_a_provider() {
     assert!(outcome.stderr.contains(&format!("all versions of `{net}`")), "{outcome}");
     let seen = || scene.cx.read(&format!("far/{net}/index.json"));
     assert!(seen().contains("1.0.0"), "{}", seen());
+    // Nor does an archive whose record could not be written.
+    let bare = format!("far/{net}/terraform-provider-net_2.0.0_{LINUX}.zip");
+    scene.cx.write(&bare, "");
+    bring(&scene, &[]).expect_code(1);
+    assert!(seen().contains("1.0.0"), "{}", seen());
+    fs::remove_file(scene.cx.work().join(bare)).unwrap();
     // Unless the disk brings another one.
     fs::remove_dir_all(scene.cx.work().join("disk")).unwrap();
     fill("disk", &format!("{net}@1.1.0"));
@@ -130,6 +136,8 @@ fn disk_cannot_hide_all_versions_of_a_module() {
     let usual = ["mirror", "--to", "disk", "--no-dependencies"];
     scene.cx.run(usual.iter().chain(&[format!("{HOST}/acme/base/any").as_str()])).expect_code(0);
     deny(&scene, &format!("disk/{module}"), &["1.0.0"]);
+    // An incomplete version does not count.
+    scene.cx.write(&format!("far/{module}/2.0.0/module.zip"), "");
     let outcome = bring(&scene, &[]).expect_code(1);
     assert!(outcome.stderr.contains(&format!("all versions of `{}`", app())), "{outcome}");
     let list = scene.cx.read(&format!("far/{module}/versions"));

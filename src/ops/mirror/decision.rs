@@ -21,7 +21,7 @@ pub(in crate::ops) struct Known<V> {
     pub(in crate::ops) met: BTreeSet<V>,
     /// What is denied in the mirror from which this one is filled.
     pub(in crate::ops) elsewhere: BTreeMap<V, Withheld>,
-    /// Versions that the views leave out, because nothing proves them.
+    /// Versions that the views leave out, because they are incomplete or nothing proves them.
     pub(in crate::ops) unlisted: BTreeSet<V>,
 }
 
@@ -56,7 +56,8 @@ impl<V: Clone + Ord> Known<V> {
         }
         self.elsewhere.clear();
         let own = self.decide_all(wanted, &ruling);
-        if own.left == 0 { decision } else { Decision { is_spared: true, ..own } }
+        let is_spared = own.left > 0 || own.hidden.len() < decision.hidden.len();
+        if is_spared { Decision { is_spared, ..own } } else { decision }
     }
 
     fn decide_all<'r>(

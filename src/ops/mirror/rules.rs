@@ -140,7 +140,12 @@ impl Run<'_> {
             let unlisted = if elsewhere.is_empty() {
                 BTreeSet::new()
             } else {
-                store.proofs(&asked)?.flawed_versions()
+                let proofs = store.proofs(&asked)?;
+                versions
+                    .iter()
+                    .filter(|it| !store.has_proved_version(it, &proofs))
+                    .cloned()
+                    .collect()
             };
             Ok::<_, StoreError>(Known { versions, withheld, shown, met, elsewhere, unlisted })
         });

@@ -99,14 +99,12 @@ impl Packages<'_> {
         let known = self.in_store(move |store| {
             let (versions, withheld) = (store.versions(&asked)?, store.withheld(&asked)?);
             let shown = versions.iter().filter(|it| withheld.contains_key(it)).cloned().collect();
-            Ok::<_, StoreError>(Known {
-                versions,
-                withheld,
-                shown,
-                met,
-                elsewhere,
-                unlisted: BTreeSet::new(),
-            })
+            let unlisted = if elsewhere.is_empty() {
+                BTreeSet::new()
+            } else {
+                &versions - &store.complete_versions(&asked)?
+            };
+            Ok::<_, StoreError>(Known { versions, withheld, shown, met, elsewhere, unlisted })
         });
         let ruling = |version: &ModuleVersion| policy.rules.ruling_of_module(addr, version);
         Ok(known.await?.decide(&BTreeSet::new(), ruling))
