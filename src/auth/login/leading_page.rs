@@ -9,7 +9,7 @@ use url::Url;
 
 use super::page::escape;
 use crate::config::{Environment, home_dir};
-use crate::disk::{StickyBit, is_written_by_others};
+use crate::disk::refuse_foreign_way;
 
 /// The argument for the browser. Dropping it deletes the file, which the browser has read by then.
 #[derive(Debug)]
@@ -51,8 +51,7 @@ fn readable_dir(environment: &Environment) -> PathBuf {
         return std::env::temp_dir();
     };
     let downloads = home.join("Downloads");
-    let is_shared = is_written_by_others(&downloads.join("."), StickyBit::Suffices).unwrap_or(true);
-    if is_shared { home } else { downloads }
+    if downloads.is_dir() && refuse_foreign_way(&downloads).is_ok() { downloads } else { home }
 }
 
 #[cfg(all(test, unix))]
