@@ -17,6 +17,7 @@
 //!   have them read: refused if the package is known ([`ModuleWalk::place`]).
 //! - *A call with the whole disk as its package, `/.//DIR`, whose module can then read every file*:
 //!   modules on the user's disk can only read files in the repository.
+//! - *A link that leaves a package on the disk*, and so leads elsewhere in the tools' copy: refused.
 //! - *A link in the user's repository that leads out of it*: refused. As in the tools, the source
 //!   itself may be a path that leads out.
 //! - *Calls whose packages would replace each other or other files*: only a [`CallKey`] gets a
@@ -204,7 +205,7 @@ impl ModuleWalk {
         dir: impl Into<String>,
         version: Option<ModuleVersion>,
     ) {
-        let package = package.map(|package| Boundary::of(&self.root_dir.join(package)));
+        let package = package.map(|package| Boundary::of_package(&self.root_dir.join(package)));
         let package = package.or_else(|| self.repository.clone());
         let Some(Waiting { call, arguments, above }) = self.waiting.remove(key) else {
             return;
@@ -335,7 +336,7 @@ impl ModuleWalk {
     /// user's disk, where any directory can be declared a package.
     fn boundary(&self, ready: &Ready, above: &Ancestor) -> Option<Boundary> {
         if above.is_own {
-            return self.own_boundary(&ready.dir);
+            return Some(self.own_boundary(&ready.dir)?.in_package_of(ready.package.as_ref()));
         }
         ready.package.clone()
     }

@@ -16,6 +16,8 @@ pub struct Boundary {
     /// More directories with internal data, or relative names of such directories. Those that do not
     /// exist yet may appear during the run.
     closed: Vec<PathBuf>,
+    /// The package of a module, with all links resolved. The tools may use a copy of it in another place.
+    package: Option<PathBuf>,
 }
 
 /// Directories in which other programs and this one keep internal data, such as the packages of private
@@ -44,6 +46,8 @@ pub enum BoundaryError {
     Closed { target: PathBuf },
     #[error("it points to a file more than {DEEPEST} directories below `{}`", boundary.display())]
     TooDeep { boundary: PathBuf },
+    #[error("it leads out of its package `{}`", package.display())]
+    LeavesPackage { package: PathBuf },
     #[error(transparent)]
     Unreadable(#[from] io::Error),
 }
@@ -53,7 +57,46 @@ impl Boundary {
     pub fn of(dir: &Path) -> Self {
         // A missing directory has no contents to protect.
         let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
-        Self { dir, closed: Vec::new() }
+        Self { dir, closed: Vec::new(), package: None }
+    }
+
+    /// Creates the boundary of a module's package.
+    pub fn of_package(dir: &Path) -> Self {
+        let plain = Self::of(dir);
+        Self { package: Some(plain.dir.clone()), ..plain }
+    }
+
+    /// This boundary, for a module in the package of `other`.
+    #[must_use]
+    pub fn in_package_of(self, other: Option<&Self>) -> Self {
+        Self { package: other.and_then(|it| it.package.clone()), ..self }
+    }
+
+    /// Whether the way to `path` passes a hidden file in a package. The tools leave these out of copies.
+    pub fn is_lost_in_copy(&self, path: &Path) -> bool {
+        let Some(package) = &self.package else {
+            return false;
+        };
+        Way::of(path).map_or(true, |Way { target, turns, links }| {
+            let steps = turns.iter().chain(&links).chain([&target]);
+            let mut names = steps.filter_map(|step| step.strip_prefix(package).ok()).flatten();
+            names.any(|name| name.as_encoded_bytes().starts_with(b"."))
+        })
+    }
+
+    /// Fails if a link in the package leaves it, even to come back. In a copy, it would lead elsewhere.
+    fn keep_in_package(&self, links: &[PathBuf]) -> Result<(), BoundaryError> {
+        let Some(package) = &self.package else {
+            return Ok(());
+        };
+        for link in links.iter().filter(|link| link.starts_with(package)) {
+            let Way { target, turns, .. } = Way::of(link)?;
+            let is_below = |turn: &PathBuf| turn != package && turn.starts_with(package);
+            if !(target.starts_with(package) && turns.iter().all(is_below)) {
+                return Err(BoundaryError::LeavesPackage { package: package.clone() });
+            }
+        }
+        Ok(())
     }
 
     pub fn dir(&self) -> &Path {
@@ -137,7 +180,7 @@ impl Boundary {
     /// Follows all links in `path`. Fails if the target is outside, or if a link leads to a state, or to
     /// or through a directory with internal data.
     pub fn resolve(&self, path: &Path) -> Result<PathBuf, BoundaryError> {
-        let Way { target, turns, .. } = Way::of(path)?;
+        let Way { target, turns, links } = Way::of(path)?;
         for turn in &turns {
             follow_links(|| self.admit(path, turn))??;
         }
@@ -146,6 +189,7 @@ impl Boundary {
             let boundary = self.dir.clone();
             return Err(BoundaryError::Outside { target, boundary });
         }
+        self.keep_in_package(&links)?;
         if is_state(&target) && !is_state(path) && path.is_symlink() {
             return Err(BoundaryError::Closed { target });
         }
@@ -210,6 +254,29 @@ mod tests {
     use super::*;
     use std::fs;
     use std::os::unix::fs::symlink;
+
+    #[test]
+    fn link_in_a_package_must_lead_to_the_same_file_in_a_copy() {
+        let dir = tempfile::tempdir().unwrap();
+        let package = dir.path().join("package");
+        fs::create_dir_all(package.join("a")).unwrap();
+        for file in ["beside", "package/file"] {
+            fs::write(dir.path().join(file), "").unwrap();
+        }
+        let repository = Boundary::of(dir.path());
+        let of_module = repository.clone().in_package_of(Some(&Boundary::of_package(&package)));
+        for (name, text, stays) in [
+            ("in", "../file", true),
+            ("out", "../../beside", false),
+            ("back", "../../package/file", false),
+            ("twice", "back", false),
+        ] {
+            let link = package.join("a").join(name);
+            symlink(text, &link).unwrap();
+            assert!(repository.resolve(&link).is_ok(), "{name}");
+            assert_eq!(of_module.resolve(&link).is_ok(), stays, "{name}");
+        }
+    }
 
     #[test]
     fn links_are_followed_as_long_as_they_stay_inside() {

@@ -7,6 +7,8 @@
 //!   expressions cannot find out whether such a file exists.
 //! - *A file in the checkout that an outsider could not read*, e.g. `.git/config`, where CI stores
 //!   a token, or a state with passwords: refused.
+//! - *A hidden file in a package, which the tools leave out of copies*, so that they compute another
+//!   source: refused.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -51,6 +53,9 @@ impl Files {
         let below = within.below(&whole).to_string_lossy().to_lowercase();
         if within.is_closed(&whole) || below.contains(STATE) {
             return Err(refused(SECRETS));
+        }
+        if within.is_lost_in_copy(nearest) {
+            return Err(refused("the tools leave hidden files out of copies of a package"));
         }
         Ok((nearest == file && target.is_file()).then_some(target))
     }
@@ -104,6 +109,24 @@ mod tests {
     use super::*;
 
     #[test]
+    fn nothing_is_read_that_a_copy_of_the_package_lacks() {
+        let dir = tempfile::tempdir().unwrap();
+        let package = dir.path().join(".cache/package");
+        fs::create_dir_all(package.join(".dir")).unwrap();
+        for name in ["plain", ".file", ".dir/a"] {
+            fs::write(package.join(name), "").unwrap();
+        }
+        for (link, text) in [("to", ".file"), (".link", "plain"), ("through", ".dir/../plain")] {
+            symlink(text, package.join(link)).unwrap();
+        }
+        let files = Files { within: Some(Boundary::of_package(&package)), base: package };
+        for path in [".file", ".dir/a", "to", ".link", "through"] {
+            assert!(matches!(files.exists(path), Err(ValueProblem::File { .. })), "{path}");
+        }
+        assert_eq!((files.exists("plain"), files.exists(".none")), (Ok(true), Ok(false)));
+    }
+
+    #[test]
     fn only_files_of_the_repository_are_read() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().join("repository/root");
@@ -127,8 +150,8 @@ mod tests {
         symlink("../..", root.join("up")).unwrap();
         symlink("../.git", root.join("git")).unwrap();
         symlink("a", root.join("near")).unwrap();
-        let files =
-            Files { within: Some(Boundary::of(&dir.path().join("repository"))), base: root };
+        let within = Some(Boundary::of(&dir.path().join("repository")));
+        let files = Files { within, base: root };
         for path in ["a", "./sub/../a", "near", "../beside"] {
             assert_eq!(files.read(path), Ok(b"x".to_vec()), "{path}");
         }
