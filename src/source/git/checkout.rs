@@ -128,9 +128,9 @@ impl Checkout {
             repository.refuse_skipped_files(commit).await?;
         }
         if has_names && !submodules.is_empty() {
-            let urls = repository.submodule_urls(commit).await?;
+            let described = repository.submodules_in(&dir).await?;
             for (path, commit) in submodules {
-                if let Some(url) = urls.get(&path) {
+                if let Some(url) = described.url_of(&path)? {
                     let source = part.source.submodule(url, &commit)?;
                     self.open_part(&part, &path, source)?;
                 }
