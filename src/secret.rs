@@ -34,12 +34,15 @@ impl Secret {
             return answer;
         }
         let (mut shown, mut end) = (String::new(), 0);
-        for (start, found) in text.match_indices(&self.0) {
+        // Occurrences can overlap.
+        let starts = text.char_indices().map(|(start, _)| start);
+        for start in starts.filter(|start| text[*start..].starts_with(&self.0)) {
             let is_in_word = text[..start].ends_with(char::is_alphanumeric)
-                || text[start + found.len()..].starts_with(char::is_alphanumeric);
+                || text[start + self.0.len()..].starts_with(char::is_alphanumeric);
             if !(self.is_short() && is_in_word) {
-                shown.extend([&text[end..start], "***"]);
-                end = start + found.len();
+                shown
+                    .extend(text.get(end..start).map(|before| [before, "***"]).unwrap_or_default());
+                end = start + self.0.len();
             }
         }
         (shown + &text[end..]).into_bytes()
@@ -49,6 +52,11 @@ impl Secret {
     pub fn expose(&self) -> &str {
         &self.0
     }
+}
+
+/// Whether a user name for git looks like a token: it is long, and not an email address.
+pub fn may_be_token(user: &str) -> bool {
+    user.len() >= 20 && !user.contains('@')
 }
 
 impl fmt::Debug for Secret {
@@ -102,6 +110,7 @@ mod tests {
         let answer = |text: &str| Secret::new("s3cret-t0ken").masked_in(text.into());
         assert_eq!(answer("s3cret-t0ken has expired"), b"*** has expired");
         assert_eq!(answer("another"), b"another");
+        assert_eq!(Secret::new("ab12cd34ab12").masked_in("ab12cd34ab12cd34ab12".into()), b"***");
         assert_eq!(
             Secret::new("pass").masked_in("bad password u:pass".into()),
             b"bad password u:***"

@@ -22,7 +22,7 @@ use crate::config::cli_config::NotHonoured;
 use crate::config::{
     Checkout, ChosenBy, CliConfig, Environment, GivenVariable, ModuleRequest, NetrcEntry, Patience,
     ProviderRequest, RootModule, ToolChoice, environment, home_dir, implied_mirror_dirs,
-    netrc_of_git, read_netrc, temp_dir, user_data_dir,
+    netrc_of_git, netrc_secrets_of_git, read_netrc, temp_dir, user_data_dir,
 };
 use crate::document::{FileNames, KnownSigners};
 use crate::failure::ExitCode;
@@ -460,6 +460,7 @@ impl<'e> Context<'e> {
                         program: variable(environment::GIT_SSH),
                     },
                     netrc: netrc_of_git(self.environment).into_iter().map(login).collect(),
+                    netrc_secrets: netrc_secrets_of_git(self.environment),
                     has_askpass: [environment::GIT_ASKPASS, environment::SSH_ASKPASS]
                         .into_iter()
                         .any(|name| variable(name).is_some()),

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use crate::config::{Environment, environment, home_dir};
 use crate::disk::{self, DiskError};
 use crate::failure::{Advice, ExitCode, Failure};
-use crate::secret::Secret;
+use crate::secret::{Secret, may_be_token};
 
 /// Far more than any real file has.
 const CAP: u64 = 1 << 20;
@@ -61,6 +61,43 @@ pub fn netrc_of_git(environment: &Environment) -> Vec<NetrcEntry> {
         Some(entries)
     });
     found.unwrap_or_else(|| vec![entry(None)])
+}
+
+/// All secrets that `git` may send from the file. Each version has its own grammar, so this takes whatever
+/// follows a keyword.
+pub fn netrc_secrets_of_git(environment: &Environment) -> Vec<Secret> {
+    let text = text_of(home_file(environment).as_deref()).unwrap_or_default();
+    let tokens = values_after("login", &text).into_iter().filter(|name| may_be_token(name));
+    tokens.chain(values_after("password", &text)).map(Secret::new).collect()
+}
+
+/// The words after `keyword`, as they are written and without their quotes.
+fn values_after(keyword: &str, text: &str) -> Vec<String> {
+    let is_space = |c: char| c.is_ascii_whitespace();
+    let lower = text.to_ascii_lowercase();
+    let rests = lower.match_indices(keyword).map(|(start, _)| &text[start + keyword.len()..]);
+    let rests = rests.filter_map(|rest| rest.trim_start_matches('"').strip_prefix(is_space));
+    let readings = |rest: &str| {
+        let word = rest.split(is_space).next().map(str::to_owned);
+        word.into_iter().chain(rest.strip_prefix('"').map(unquoted))
+    };
+    rests.map(str::trim_ascii_start).flat_map(readings).collect()
+}
+
+/// The text up to its closing quote, with the escapes of curl.
+fn unquoted(text: &str) -> String {
+    let mut rest = text.chars();
+    let next = || match rest.next()? {
+        '"' | '\n' => None,
+        '\\' => Some(match rest.next()? {
+            'n' => '\n',
+            'r' => '\r',
+            't' => '\t',
+            escaped => escaped,
+        }),
+        plain => Some(plain),
+    };
+    std::iter::from_fn(next).collect()
 }
 
 fn home_file(environment: &Environment) -> Option<PathBuf> {
@@ -146,6 +183,19 @@ mod tests {
         assert_eq!(parse("\nlogin x password y"), Err(2));
         assert_eq!(parse("machine a login\n  garbage foo"), Err(2));
         assert!(!format!("{:?}", parse(text)).contains("hunter2"));
+    }
+
+    #[test]
+    fn every_reading_of_a_password_is_known() {
+        for (text, sent) in [
+            ("MACHINE a PASSWORD\n\thunter2", "hunter2"),
+            ("machine a password first password second", "first"),
+            (r#"machine a password "two \"words\"\t" login u"#, "two \"words\"\t"),
+            (r#"machine a password "old""#, "\"old\""),
+            ("garbage \"password\" a\u{a0}b", "a\u{a0}b"),
+        ] {
+            assert!(values_after("password", text).contains(&sent.to_owned()), "{text}");
+        }
     }
 
     #[cfg(unix)]

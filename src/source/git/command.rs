@@ -45,7 +45,7 @@ use crate::disk::{self, DiskError, RootedPath, TempDir, on_blocking_pool};
 use crate::failure::ExitCode;
 use crate::http::{Client, Login};
 use crate::process::ProcessTree;
-use crate::secret::Secret;
+use crate::secret::{Secret, may_be_token};
 use crate::source::ModuleFetchError;
 use crate::source::module::STALL_HINT;
 
@@ -123,6 +123,8 @@ pub struct GitProgram {
     pub ssh: SshVariables,
     /// The logins in `~/.netrc`, which git reads itself.
     pub netrc: Vec<Login>,
+    /// Whatever may be a secret in that file.
+    pub netrc_secrets: Vec<Secret>,
     /// Whether `GIT_ASKPASS` or `SSH_ASKPASS` is set.
     pub has_askpass: bool,
     /// The directory for temporary repositories.
@@ -143,6 +145,7 @@ impl Default for GitProgram {
             http: None,
             ssh: SshVariables::default(),
             netrc: Vec::new(),
+            netrc_secrets: Vec::new(),
             has_askpass: false,
             temporary: std::env::temp_dir(),
             silence: Duration::from_secs(30),
@@ -287,10 +290,10 @@ impl GitProgram {
         if self.http.is_none() {
             access.environment.push(("GIT_ALLOW_PROTOCOL", "file".into()));
         }
-        access.passwords.extend(self.netrc.iter().map(|login| login.password.clone()));
+        access.passwords.extend(self.netrc_secrets.iter().cloned());
         if let Some(login) = &source.login {
             access.passwords.extend(login.password.clone());
-            if login.may_be_token() {
+            if may_be_token(&login.user) {
                 access.passwords.push(Secret::new(&login.user));
                 // It would get the name as an argument.
                 access.removed.push("GIT_ASKPASS");

@@ -64,13 +64,6 @@ pub struct GitLogin {
     pub(super) password: Option<Secret>,
 }
 
-impl GitLogin {
-    /// Whether the user name looks like a token: it is long, and not an email address.
-    pub(super) fn may_be_token(&self) -> bool {
-        self.user.len() >= 20 && !self.user.contains('@')
-    }
-}
-
 fn refused(what: &'static str) -> ModuleFetchError {
     ModuleFetchError::BadGitSource { what }
 }
