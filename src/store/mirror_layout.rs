@@ -18,6 +18,7 @@ use crate::address::{Platform, ProviderAddr};
 use crate::disk::RootedPath;
 use crate::document::{PackageId, packed_name};
 use crate::hash::Sha256Digest;
+use crate::store::StoreError;
 use crate::version::Version;
 
 /// The directory with the records of a provider's packages, by version. The tools ignore it.
@@ -261,6 +262,12 @@ fn percent_encoded(segments: &[&str]) -> String {
     let mut url = Url::parse("https://mirror.invalid/").expect("a valid URL");
     url.path_segments_mut().expect("an https URL has a path").extend(segments);
     url.path().trim_start_matches('/').to_owned()
+}
+
+/// Fails if the directory of `version` would have the name of another version's document or note.
+pub(super) fn check_version_name(version: &impl ToString) -> Result<(), StoreError> {
+    let is_document = version.to_string().to_ascii_lowercase().strip_suffix(".json").is_some();
+    if is_document { Err(StoreError::VersionLikeDocument) } else { Ok(()) }
 }
 
 #[cfg(test)]

@@ -24,6 +24,7 @@ use crate::package::{VerifiedPackage, h1_of_directory, inspect};
 use crate::store::archive_hashes::ArchiveHashes;
 use crate::store::mirror_binding::Binding;
 use crate::store::mirror_layout::Form;
+use crate::store::mirror_layout::check_version_name;
 use crate::store::mirror_records::LargeTurn;
 use crate::store::provider_files::ProviderFiles;
 use crate::store::{
@@ -346,6 +347,7 @@ impl MirrorStore {
         (offer, record): (&Offer, &Record),
     ) -> Result<(), StoreError> {
         let id = package.id();
+        check_version_name(&id.version)?;
         self.update_records_once(&id.addr)?;
         // Another process may have changed the mirror, and the first comparison was made before the
         // digest was known.

@@ -18,6 +18,7 @@ use crate::address::{ModuleAddr, PackageDir, PackagePlace};
 use crate::disk::{self, DiskError, FileTree, RootedPath, TempFile};
 use crate::document::{JsonDocumentError, KeptFile, ModuleEvidence, ModuleVersionsAnswer};
 use crate::hash::Sha256Digest;
+use crate::store::mirror_layout::check_version_name;
 use crate::store::{MirrorLock, PresentCheck, StoreError, read_document};
 use crate::version::ModuleVersion;
 
@@ -156,6 +157,7 @@ impl ModuleMirror {
         archive: TempFile,
         evidence: &ModuleEvidence,
     ) -> Result<(), StoreError> {
+        check_version_name(version)?;
         let dir = self.version_dir(addr, version);
         let answer = download_answer(evidence).ok_or(StoreError::ModuleLocation)?;
         self.tree.put(archive, &dir.join(ARCHIVE_NAME))?;

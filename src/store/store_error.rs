@@ -60,6 +60,8 @@ pub enum StoreError {
         "the package has to be stored unpacked, but a web server could show or run its file `{name}`"
     )]
     UnpackedPage { name: String },
+    #[error("the version ends with `.json`, so it would take the name of a document in the mirror")]
+    VersionLikeDocument,
     #[error(
         "the path of the module in its package is too long, or has characters that a web server cannot serve"
     )]
@@ -91,6 +93,7 @@ impl StoreError {
             | Self::Undecided { .. }
             | Self::Page(_)
             | Self::UnpackedPage { .. }
+            | Self::VersionLikeDocument
             | Self::ModuleLocation
             | Self::SecondPlace { .. } => false,
         }
@@ -121,6 +124,7 @@ impl Failure for StoreError {
             ),
             Self::UnpackedPage { .. } => ExitCode::Verification
                 .hint("choose a version without upper-case letters, or mirror it to a bucket"),
+            Self::VersionLikeDocument => ExitCode::Verification.hint("choose another version"),
             Self::Page(_) => ExitCode::Verification.hint("report it to the provider's publisher"),
             Self::SecondPlace { path, .. } => {
                 ExitCode::Verification.hint(format!("delete `{}`", path.display()))

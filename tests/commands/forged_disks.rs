@@ -145,6 +145,20 @@ fn disk_cannot_hide_all_versions_of_a_module() {
 }
 
 #[test]
+fn version_cannot_take_the_name_of_a_document() {
+    let scene = far_side_with_module();
+    let module = scene.cx.work().join(format!("disk/modules/{}", app()));
+    copy(&module.join("1.0.0"), &module.join("2.0.0-a.json"));
+    let outcome = bring(&scene, &[]).expect_code(10);
+    assert!(outcome.stderr.contains("the version ends with `.json`"), "{outcome}");
+
+    let scene = Scene::of([ProviderSpec::new("acme/net").version("2.0.0-A.json")]);
+    let wish = format!("{HOST}/acme/net@2.0.0-A.json");
+    let outcome = scene.run(["mirror", "--to", "far", "--platform", LINUX, &wish]).expect_code(10);
+    assert!(outcome.stderr.contains("the version ends with `.json`"), "{outcome}");
+}
+
+#[test]
 fn modules_of_a_new_host_need_the_consent_of_the_user() {
     let scene = far_side_with_module();
     let modules = scene.cx.work().join("disk/modules");

@@ -45,7 +45,7 @@ pub enum ModuleMirrorError {
     #[error("the disk's evidence about it {problem}")]
     Impossible { problem: &'static str },
     /// From a disk.
-    #[error("the mirror does not replace `{host}` for such modules yet")]
+    #[error("the mirror has no modules of this kind from `{host}` yet")]
     NewHost { host: String },
     /// From a disk.
     #[error("for clients it is the same version as {known}, which this mirror has or denies")]
