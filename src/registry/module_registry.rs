@@ -170,7 +170,7 @@ impl ModuleRegistryClient {
             return Err(ModuleRegistryError::NoSuchVersion { addr, version });
         }
         reply.expect(&[200, 204])?;
-        let asked = &reply.asked;
+        let (asked, answered) = (&reply.asked, &reply.answer.final_url);
         let named = named_location(&reply.answer, tool);
         let named = named.map_err(|source| reply.malformed(source))?;
         if named.location.is_empty() {
@@ -185,10 +185,10 @@ impl ModuleRegistryClient {
         };
         let by = SpecifiedBy::Others;
         let Some(is_guarded) = named.direct else {
-            let module = resolve(asked, &named.location, tool).map_err(refused)?;
+            let module = resolve(asked, answered, &named.location, tool).map_err(refused)?;
             return Ok(ModuleLocation::Source(NamedModule { module, by }));
         };
-        let url = direct_url(asked, &named.location).map_err(refused)?;
+        let url = direct_url(asked, answered, &named.location).map_err(refused)?;
         let bearer = if is_guarded { self.token_for(addr, asked, &url).await } else { None };
         Ok(ModuleLocation::Direct(DirectArchive { url, bearer, by }))
     }
@@ -245,8 +245,14 @@ fn named_location(answer: &Answer, tool: Tool) -> Result<ModuleDownloadAnswer, J
     Ok(ModuleDownloadAnswer { location: in_header, direct: None })
 }
 
-/// Resolves a location relative to the URL of the request, before redirects.
-fn resolve(asked: &Url, location: &str, tool: Tool) -> Result<RemoteModule, &'static str> {
+/// Resolves a location relative to the URL of the request, before redirects. The URL that has `answered`
+/// decides whether plain http is allowed.
+fn resolve(
+    asked: &Url,
+    answered: &Url,
+    location: &str,
+    tool: Tool,
+) -> Result<RemoteModule, &'static str> {
     let is_relative = ["/", "./", "../"].iter().any(|start| location.starts_with(start));
     let text = if is_relative {
         asked.join(location).map_err(|_| "it is not a URL")?.to_string()
@@ -257,16 +263,16 @@ fn resolve(asked: &Url, location: &str, tool: Tool) -> Result<RemoteModule, &'st
     let ModuleSource::Remote(module) = source else {
         return Err("it is not the address of a package");
     };
-    match module.refused_from(asked) {
+    match module.refused_from(answered) {
         Some(reason) => Err(reason),
         None => Ok(module),
     }
 }
 
-fn direct_url(asked: &Url, location: &str) -> Result<Url, &'static str> {
+fn direct_url(asked: &Url, answered: &Url, location: &str) -> Result<Url, &'static str> {
     let url = asked.join(location).map_err(|_| "it is not a URL")?;
     match (url.scheme(), url.fragment()) {
-        ("http", None) if asked.scheme() == "https" => {
+        ("http", None) if answered.scheme() == "https" => {
             Err("it leads from https to an unencrypted connection")
         }
         ("http" | "https", None) => Ok(url),
@@ -281,7 +287,7 @@ mod tests {
 
     fn resolved(location: &str) -> Result<String, &'static str> {
         let asked = Url::parse("https://example.com/m/x/y/z/1.0.0/download").unwrap();
-        resolve(&asked, location, Tool::Terraform).map(|module| module.to_string())
+        resolve(&asked, &asked, location, Tool::Terraform).map(|module| module.to_string())
     }
 
     #[test]
@@ -293,6 +299,15 @@ mod tests {
             ("github.com/a/b?ref=v1", "git::https://github.com/a/b.git?ref=v1"),
         ] {
             assert_eq!(resolved(location).as_deref(), Ok(expected), "{location}");
+        }
+    }
+
+    #[test]
+    fn server_cannot_go_back_to_http_after_a_redirect_to_https() {
+        let [asked, answered] = ["http://h/a", "https://h/a"].map(|it| Url::parse(it).unwrap());
+        for (from, is_taken) in [(&asked, true), (&answered, false)] {
+            assert_eq!(resolve(&asked, from, "http://o/a.zip", Tool::Tofu).is_ok(), is_taken);
+            assert_eq!(direct_url(&asked, from, "http://o/a.zip").is_ok(), is_taken);
         }
     }
 

@@ -155,7 +155,7 @@ impl Packages<'_> {
             Ok(next) => {
                 let (module, by) = (next, SpecifiedBy::Others);
                 let next = NamedModule { module, by };
-                Ok(Some(acceptable_redirection(source, next)?))
+                Ok(Some(acceptable_redirection(source.url(), next)?))
             }
             Err(_) => Ok(None),
         }

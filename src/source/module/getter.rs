@@ -101,10 +101,7 @@ impl ModuleGetter {
             return Ok(None);
         }
         let getter = self.http_getter(module.by)?;
-        let Some(next) = in_time(getter.redirection(source.url(), self.tool)).await?? else {
-            return Ok(None);
-        };
-        acceptable_redirection(source, next).map(Some)
+        in_time(getter.redirection(source.url(), self.tool)).await?
     }
 
     async fn get_here(
@@ -231,12 +228,12 @@ impl ModuleGetter {
     }
 }
 
-/// Refuses redirects to addresses that the server of `module` must not use.
+/// Refuses redirects to addresses that the server at `url` must not use.
 pub fn acceptable_redirection(
-    module: &RemoteModule,
+    url: &str,
     next: NamedModule,
 ) -> Result<NamedModule, ModuleFetchError> {
-    let asked = Url::parse(module.url()).map_err(|_| ModuleFetchError::BadUrl)?;
+    let asked = Url::parse(url).map_err(|_| ModuleFetchError::BadUrl)?;
     match next.module.refused_from(&asked) {
         Some(reason) => {
             Err(ModuleFetchError::RefusedRedirection { to: next.module.redacted(), reason })

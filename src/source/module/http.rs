@@ -23,6 +23,7 @@ use crate::package::{
 use crate::registry::{DirectArchive, NamedModule};
 use crate::secret::{RedactedUrl, Secret, masked_url};
 use crate::source::ModuleFetchError;
+use crate::source::acceptable_redirection;
 use crate::source::module::bucket::ModuleBucket;
 use crate::source::module::meta::meta_location;
 
@@ -71,7 +72,7 @@ impl HttpGetter {
             return Ok(None);
         }
         let mut url = self.http.logged_in(&request.url);
-        let location = self.ask_location(&mut url).await?;
+        let (location, answered) = self.ask_location(&mut url).await?;
         let module = RemoteModule::parse_full(&location, tool);
         let module = module.map_err(|_| {
             let to = shortened(&location);
@@ -79,10 +80,11 @@ impl HttpGetter {
                 .error(format!("the server redirects to `{to}`, which is not a complete URL"))
         })?;
         let by = SpecifiedBy::Others;
-        Ok(Some(NamedModule { module, by }))
+        acceptable_redirection(answered.as_str(), NamedModule { module, by }).map(Some)
     }
 
-    async fn ask_location(&self, url: &mut Url) -> Result<String, ModuleFetchError> {
+    /// The location, and the URL that returned it after redirects.
+    async fn ask_location(&self, url: &mut Url) -> Result<(String, Url), ModuleFetchError> {
         let mut pairs = query_pairs(url.query().unwrap_or_default()).unwrap_or_default();
         pairs.retain(|(key, _)| key != "terraform-get");
         pairs.push(("terraform-get".to_owned(), "1".to_owned()));
@@ -105,7 +107,7 @@ impl HttpGetter {
         }
         let in_header = answer.header("x-terraform-get").filter(|it| !it.is_empty());
         let location = in_header.map(str::to_owned).or_else(|| meta_location(&answer.body));
-        location.ok_or_else(|| {
+        location.map(|it| (it, answer.final_url.clone())).ok_or_else(|| {
             let url = RedactedUrl::of(&answer.final_url);
             let error = format!("`{url}` does not look like an archive, and its response names no module: it has neither an `X-Terraform-Get` header nor a `terraform-get` meta element");
             let hint = "for an archive, add `?archive=zip` or another format to the module source; for a git repository, start the source with `git::`";
