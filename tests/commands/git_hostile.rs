@@ -688,6 +688,32 @@ fn no_submodule_is_fetched_offline() {
 }
 
 #[test]
+fn list_of_submodules_counts_as_its_attributes_change_it() {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    add_submodule(&repository, "sub", "../$Id$.git", &"1".repeat(40));
+    repository.commit([("main.tf", ""), (".gitattributes", ".gitmodules ident\n")], "v1");
+    let id = git(&repository.work, &["rev-parse", "HEAD:.gitmodules"]);
+    scene.root("a", [("m", &repository.source("?ref=v1"))]);
+    let outcome = scene.install("a", []);
+    assert!(outcome.stderr.contains(&id), "{outcome}");
+}
+
+#[test]
+fn names_that_differ_in_invalid_bytes_are_not_confused() {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    add_submodule(&repository, "sub", "../other.git", &"1".repeat(40));
+    let list =
+        b"[submodule \"\xff\"]\npath = sub\nurl = ../o.git\n[submodule \"\xfe\"]\nupdate = none\n";
+    fs::write(repository.work.join(".gitmodules"), list).unwrap();
+    repository.commit([("main.tf", "")], "v1");
+    scene.root("a", [("m", &repository.source("?ref=v1"))]);
+    let outcome = scene.install("a", []);
+    assert!(outcome.stderr.contains("is not UTF-8"), "{outcome}");
+}
+
+#[test]
 fn the_list_of_submodules_includes_no_file_of_this_machine() {
     let scene = ModuleScene::new();
     fs::write(scene.scene.cx.home().join("private"), "[not valid").unwrap();

@@ -22,7 +22,7 @@ use super::command::{Input, Workspace};
 use super::default_branch::compare_kept_files;
 use super::effort::Effort;
 use super::lfs::warn_of_pointers;
-use super::repository::Repository;
+use super::repository::{Repository, exact};
 use super::source::GitSource;
 use crate::address::OutsidePackage;
 use crate::disk::{self, DiskError, RootedPath, SafePath, on_blocking_pool};
@@ -273,14 +273,15 @@ impl<'c> Tree<'c> {
             }
             if parts.peek().is_some() {
                 let entry = std::mem::take(&mut self.rest);
-                self.entry(&String::from_utf8_lossy(&entry))?;
+                self.entry(&entry)?;
             }
         }
         Ok(())
     }
 
     /// Parses `MODE TYPE OBJECT SIZE<tab>PATH`.
-    fn entry(&mut self, entry: &str) -> Result<(), ModuleFetchError> {
+    fn entry(&mut self, bytes: &[u8]) -> Result<(), ModuleFetchError> {
+        let entry = &*String::from_utf8_lossy(bytes);
         let (head, path) = entry.split_once('\t').unwrap_or((entry, ""));
         if path.split('/').count() > ModuleLimits::DEPTH {
             return Err(ModuleFetchError::BadGitSource {
@@ -292,6 +293,7 @@ impl<'c> Tree<'c> {
         let (kind, object, size) = (words.next(), words.next(), words.next());
         self.count.add(size.and_then(|size| size.parse().ok()))?;
         if let (Some("commit"), Some(Ok(commit))) = (kind, object.map(str::parse)) {
+            exact(bytes)?;
             self.submodules.push((path.to_owned(), commit));
         }
         Ok(())
@@ -332,6 +334,15 @@ mod tests {
         let mut tree = Tree::new(&mut count);
         pieces.iter().try_for_each(|piece| tree.take(piece.as_bytes())).ok()?;
         Some(tree.submodules)
+    }
+
+    #[test]
+    fn only_the_path_of_a_submodule_has_to_be_text() {
+        for (kind, is_taken) in [("100644 blob", true), ("160000 commit", false)] {
+            let entry = [format!("{kind} {COMMIT} 1\t").as_bytes(), b"s\xff\0"].concat();
+            let mut count = Count::new(ModuleLimits::default());
+            assert_eq!(Tree::new(&mut count).take(&entry).is_ok(), is_taken, "{kind}");
+        }
     }
 
     #[test]

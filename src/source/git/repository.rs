@@ -7,7 +7,7 @@ use super::command::{GitProgram, Input, Reach, Workspace};
 use super::names::DEFAULT_BRANCH;
 use super::refs::{Head, Refs, head_of};
 use super::source::GitSource;
-use crate::disk::{self, DiskError, RootedPath, on_blocking_pool};
+use crate::disk::{self, RootedPath, on_blocking_pool};
 use crate::document::CommitId;
 use crate::failure::ExitCode;
 use crate::package::ModuleLimits;
@@ -111,13 +111,19 @@ impl GitProgram {
 
 /// Returns what a new clone is on, and lets `HEAD` lead to the same commit without a local branch. The server
 /// names that branch, and could so choose the user's settings for `includeIf "onbranch:…"`.
-fn leave_branch(workspace: &Workspace) -> Result<Option<Head>, DiskError> {
+fn leave_branch(workspace: &Workspace) -> Result<Option<Head>, ModuleFetchError> {
     let file = workspace.repository().join("HEAD");
     let head = disk::read_capped(&file, HEAD_CAP)?;
     if let Some(name) = head.strip_prefix(b"ref: refs/heads/") {
         disk::write_atomically(&file, &[b"ref: refs/remotes/origin/", name].concat())?;
     }
-    Ok(head_of(&String::from_utf8_lossy(&head)))
+    Ok(head_of(exact(&head)?))
+}
+
+/// Text in which git compares names by their bytes. Replacing invalid ones would confuse these names.
+pub(super) fn exact(text: &[u8]) -> Result<&str, ModuleFetchError> {
+    let what = "the name of its default branch or of a submodule is not UTF-8";
+    str::from_utf8(text).map_err(|_| ModuleFetchError::BadGitSource { what })
 }
 
 fn false_index() -> ModuleFetchError {

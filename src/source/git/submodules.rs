@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use super::command::{Input, Reach};
-use super::repository::Repository;
+use super::repository::{Repository, exact};
 use crate::failure::ExitCode;
 use crate::source::ModuleFetchError;
 
@@ -41,7 +41,7 @@ impl Repository {
         let file = format!("--file={}", file.display());
         let arguments = ["config", &file, "--no-includes", "--null", "--list"];
         let listed = self.workspace.git(Reach::Local, &arguments, Input::Nothing);
-        Ok(Submodules::parse(&String::from_utf8_lossy(&listed.await?)))
+        Ok(Submodules::parse(exact(&listed.await?)?))
     }
 }
 
