@@ -372,8 +372,9 @@ async fn close(account: &RootAccount<'_>, effect: Effect) {
         return;
     };
     let path = &account.required.lock_path;
-    // `init` writes no file if nothing is required.
-    if new.providers.is_empty() && !path.exists() && effect == Effect::Preview {
+    // `init` writes no file if nothing is required. After a failed module, that is unknown.
+    let may_be_absent = effect == Effect::Preview || !account.required.is_complete;
+    if new.providers.is_empty() && !path.exists() && may_be_absent {
         return;
     }
     let (file, text) = (path.clone(), new.render(account.tool()));
