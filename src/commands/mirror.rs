@@ -129,7 +129,7 @@ pub struct MirrorArgs {
     /// must be signed by one of these keys. For other providers, the keys that their registries use
     /// in this run are added, never those that only a mirror names or this machine remembers. Carry
     /// the file across the air gap separately from the mirror, and check the mirror there with
-    /// `provender verify --mirror DIR --keys FILE`.
+    /// `provender verify --mirror DIR --keys FILE`. With `--from`, the file must exist.
     #[arg(long = "keys", value_name = "FILE")]
     pub known_keys: Option<PathBuf>,
 
@@ -393,6 +393,10 @@ impl MirrorArgs {
         let cache = context.cache_to_read();
         let fetcher = Fetcher { signatures, ..network.fetcher(&reporter, cache.as_ref()) };
         let signers = context.signer_files(self.known_keys.as_deref());
+        if let (Some(file), Some(_)) = (&signers.named, &self.from) {
+            // Only registries add keys, so a missing file is a mistake.
+            file.existing().map_err(OpError::Store)?;
+        }
         let rules = context.proof_rules(context.tool, &signers)?.with_named_alone();
         let rules = match self.from {
             // Other mirrors may lack signatures: those made by the tools have none.

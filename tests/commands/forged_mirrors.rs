@@ -132,6 +132,7 @@ fn key_that_only_a_mirror_names_is_never_learnt() {
         &["--to", "copy", "--from", "mirror", "--check"],
     ] {
         sign_anew(&scene);
+        scene.cx.write("learnt.txt", "");
         let keys = ["--keys", "learnt.txt"];
         let arguments = usual.iter().chain(&keys).chain(more);
         scene.cx.run(arguments).expect_code(0);

@@ -40,6 +40,10 @@ fn archives(scene: &Scene, dir: &str) -> Vec<String> {
 fn directory_and_network_mirror_give_the_same_archives() {
     let scene = mirrored();
     let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
+    assert!(
+        copy(&scene, "mirror", &["--keys", "new.txt"]).expect_code(1).stderr.contains("new.txt")
+    );
+    scene.cx.write("new.txt", "");
     for from in [server.url("/"), server.url(""), "mirror".to_owned()] {
         copy(&scene, &from, &[]).expect_code(0);
         assert_eq!(archives(&scene, "copy"), archives(&scene, "mirror"));
