@@ -295,8 +295,14 @@ fn described(FarSideSettings { url, ca_file }: &FarSideSettings) -> String {
 
 /// What the owner of the mirror has to confirm, as only they can know it.
 fn notes(settings: Option<FarSideSettings>, far: &FarSide) -> Vec<String> {
-    let server = settings
-        .map(|it| format!("the settings in `client` point the tools to {}", described(&it)));
+    let server = settings.map(|it| {
+        let advice = if it.is_placeholder() {
+            "; set the mirror's own address with `provender mirror --served-at URL`"
+        } else {
+            ""
+        };
+        format!("the settings in `client` point the tools to {}{advice}", described(&it))
+    });
     let registries = far.registries.iter().filter_map(|(host, providers)| {
         let path = providers.as_ref().filter(|path| path.to_string() != USUAL_PROVIDERS)?;
         Some(format!(
