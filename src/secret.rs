@@ -6,6 +6,7 @@
 mod masked;
 
 use std::fmt;
+use std::ops::Range;
 
 use url::Url;
 
@@ -30,28 +31,42 @@ impl Secret {
     #[must_use]
     pub fn masked_in(&self, answer: Vec<u8>) -> Vec<u8> {
         let text = std::str::from_utf8(&answer).unwrap_or_default();
+        let places = self.places_in(text);
+        if places.is_empty() { answer } else { masked_at(text, places).into_bytes() }
+    }
+
+    /// Where `text` has the secret. These places can overlap.
+    pub fn places_in(&self, text: &str) -> Vec<Range<usize>> {
         if self.0.is_empty() || !text.contains(&self.0) {
-            return answer;
+            return Vec::new();
         }
-        let (mut shown, mut end) = (String::new(), 0);
-        // Occurrences can overlap.
+        let is_in_word = |place: &Range<usize>| {
+            text[..place.start].ends_with(char::is_alphanumeric)
+                || text[place.end..].starts_with(char::is_alphanumeric)
+        };
         let starts = text.char_indices().map(|(start, _)| start);
-        for start in starts.filter(|start| text[*start..].starts_with(&self.0)) {
-            let is_in_word = text[..start].ends_with(char::is_alphanumeric)
-                || text[start + self.0.len()..].starts_with(char::is_alphanumeric);
-            if !(self.is_short() && is_in_word) {
-                shown
-                    .extend(text.get(end..start).map(|before| [before, "***"]).unwrap_or_default());
-                end = start + self.0.len();
-            }
-        }
-        (shown + &text[end..]).into_bytes()
+        let starts = starts.filter(|start| text[*start..].starts_with(&self.0));
+        let places = starts.map(|start| start..start + self.0.len());
+        places.filter(|place| !(self.is_short() && is_in_word(place))).collect()
     }
 
     /// The secret itself. Only for the code that sends it.
     pub fn expose(&self) -> &str {
         &self.0
     }
+}
+
+/// Masks all `places` at once, since one mask could keep another secret from being recognised.
+pub fn masked_at(text: &str, mut places: Vec<Range<usize>>) -> String {
+    places.sort_by_key(|place| place.start);
+    let (mut shown, mut end) = (String::new(), 0);
+    for place in places {
+        if let Some(before) = text.get(end..place.start) {
+            shown.extend([before, "***"]);
+        }
+        end = end.max(place.end);
+    }
+    shown + &text[end..]
 }
 
 /// Whether a user name for git looks like a token: it is long, and not an email address.

@@ -3,6 +3,7 @@
 //! The file belongs to the user. Passwords are [`Secret`]s, and messages contain only the path of
 //! the file, never its contents.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use crate::config::{Environment, environment, home_dir};
@@ -52,10 +53,11 @@ pub fn read_netrc(environment: &Environment) -> Result<Vec<NetrcEntry>, NetrcErr
 /// The entries that `git` may use. It always looks in the home directory. An invalid file is
 /// treated as an entry for any host. So is a value `default`, which git takes for the start of one.
 pub fn netrc_of_git(environment: &Environment) -> Vec<NetrcEntry> {
-    let is_default = |word: &str| word.trim_matches('"').eq_ignore_ascii_case("default");
+    let is_default = |word: &str| word.replace('\\', "").eq_ignore_ascii_case("default");
     let found = text_of(home_file(environment).as_deref()).ok().and_then(|text| {
         let mut entries = parse(&text).ok()?;
-        let has_word = words(&text).into_iter().any(|(_, word)| is_default(word));
+        let has_word =
+            lines_of_git(&text).any(|line| line.split(|c| c == '"' || is_gap(c)).any(is_default));
         let is_hidden = has_word && entries.iter().all(|it| it.machine.is_some());
         entries.extend(is_hidden.then(|| entry(None)));
         Some(entries)
@@ -63,32 +65,51 @@ pub fn netrc_of_git(environment: &Environment) -> Vec<NetrcEntry> {
     found.unwrap_or_else(|| vec![entry(None)])
 }
 
-/// All secrets that `git` may send from the file. Each version has its own grammar, so this takes whatever
-/// follows a keyword.
+/// All secrets that `git` may send from the file, however large or malformed it is.
 pub fn netrc_secrets_of_git(environment: &Environment) -> Vec<Secret> {
-    let text = text_of(home_file(environment).as_deref()).unwrap_or_default();
-    let tokens = values_after("login", &text).into_iter().filter(|name| may_be_token(name));
-    tokens.chain(values_after("password", &text)).map(Secret::new).collect()
+    let file = home_file(environment).filter(|path| path.is_file());
+    // Git cannot send what it cannot read either.
+    let bytes = file.and_then(|path| disk::read_capped(&path, u64::from(u32::MAX)).ok());
+    secrets_in(&String::from_utf8_lossy(&bytes.unwrap_or_default())).map(Secret::new).collect()
 }
 
-/// The words after `keyword`, as they are written and without their quotes.
-fn values_after(keyword: &str, text: &str) -> Vec<String> {
-    let is_space = |c: char| c.is_ascii_whitespace();
-    let lower = text.to_ascii_lowercase();
-    let rests = lower.match_indices(keyword).map(|(start, _)| &text[start + keyword.len()..]);
-    let rests = rests.filter_map(|rest| rest.trim_start_matches('"').strip_prefix(is_space));
-    let readings = |rest: &str| {
-        let word = rest.split(is_space).next().map(str::to_owned);
-        word.into_iter().chain(rest.strip_prefix('"').map(unquoted))
-    };
-    rests.map(str::trim_ascii_start).flat_map(readings).collect()
+/// Each version of git has its own grammar. So all words and quoted texts count, except for keywords, hosts
+/// and user names.
+fn secrets_in(text: &str) -> impl Iterator<Item = String> {
+    const KEYWORDS: [&str; 6] = ["account", "default", "login", "macdef", "machine", "password"];
+    let mut secrets = BTreeSet::new();
+    for line in lines_of_git(text) {
+        let words = line.split(is_gap);
+        let mut before = String::new();
+        for word in words.filter(|word| !word.is_empty()) {
+            let is_name = before == "machine" || (before == "login" && !may_be_token(word));
+            before = word.to_ascii_lowercase();
+            if !is_name && !KEYWORDS.contains(&&*before) {
+                secrets.insert(word.to_owned());
+            }
+        }
+        let is_start =
+            |at: &usize| *at == 0 || !line[..*at].ends_with(|c: char| c.is_ascii_graphic());
+        let quotes = line.match_indices('"').map(|(at, _)| at).filter(is_start);
+        secrets.extend(quotes.map(|at| unquoted(&line[at + 1..])));
+    }
+    secrets.into_iter()
+}
+
+/// The lines that some version of git may read.
+fn lines_of_git(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().filter(|line| !line.trim_ascii_start().starts_with('#'))
+}
+
+fn is_gap(c: char) -> bool {
+    c == ' ' || c.is_ascii_control()
 }
 
 /// The text up to its closing quote, with the escapes of curl.
 fn unquoted(text: &str) -> String {
     let mut rest = text.chars();
     let next = || match rest.next()? {
-        '"' | '\n' => None,
+        '"' => None,
         '\\' => Some(match rest.next()? {
             'n' => '\n',
             'r' => '\r',
@@ -193,9 +214,11 @@ mod tests {
             (r#"machine a password "two \"words\"\t" login u"#, "two \"words\"\t"),
             (r#"machine a password "old""#, "\"old\""),
             ("garbage \"password\" a\u{a0}b", "a\u{a0}b"),
+            ("machine a password # of this machine\nnew\x0bx", "new"),
         ] {
-            assert!(values_after("password", text).contains(&sent.to_owned()), "{text}");
+            assert!(secrets_in(text).any(|it| it == sent), "{text}");
         }
+        assert!(secrets_in("# note\nmachine a login u password p").eq(["p"]));
     }
 
     #[cfg(unix)]
@@ -204,9 +227,12 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let environment = [("HOME".to_owned(), home.path().display().to_string())];
         let environment: Environment = environment.into_iter().collect();
-        for (more, is_for_any_host) in
-            [("login default", true), ("account \"Default\"", true), ("login defaults", false)]
-        {
+        for (more, is_for_any_host) in [
+            ("login default", true),
+            ("account \"Default\"", true),
+            ("account \"a\"default", true),
+            ("login defaults", false),
+        ] {
             let text = format!("machine a {more} password p");
             std::fs::write(home.path().join(".netrc"), text).unwrap();
             let found = netrc_of_git(&environment).iter().any(|it| it.machine.is_none());

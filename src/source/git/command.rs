@@ -453,6 +453,8 @@ impl Workspace {
             .env("GCM_INTERACTIVE", "never")
             // Because of the separate process group, ssh would wait for the terminal forever.
             .env("SSH_ASKPASS_REQUIRE", "force")
+            // Only new versions read it, in place of the file whose logins were checked.
+            .env_remove("NETRC")
             // These print the headers of requests.
             .env_remove("GIT_CURL_VERBOSE")
             .env_remove("GIT_TRACE_CURL")

@@ -391,7 +391,9 @@ impl GitProgram {
         let listed = workspace.git(Reach::Local, &list, Input::Nothing).await;
         // Git fails if no setting matches.
         let listed = String::from_utf8_lossy(&listed.unwrap_or_default()).into_owned();
-        Ok(listed.split('\0').filter_map(setting).collect())
+        let settings: String = listed.split('\0').filter_map(setting).collect();
+        // Git would log in with the user's Kerberos ticket.
+        Ok(settings + "[http]\n\temptyAuth = false\n")
     }
 
     /// The target of the server's redirect for a source.

@@ -80,7 +80,9 @@ impl UserSettings {
         self.entries().any(|(key, value)| match for_any_host(key) {
             Some(("http", name)) => !value.is_empty() && !is_about_connection(name),
             // CI jobs often have a line of shell that prints the password.
-            Some(("credential", "helper")) => value.contains("password="),
+            Some(("credential", "helper")) => {
+                ["password=", "credential="].iter().any(|it| value.contains(it))
+            }
             Some(_) | None => false,
         })
     }

@@ -1,7 +1,7 @@
 //! The parts of git's messages that explain a failure.
 
 use crate::failure::ExitCode;
-use crate::secret::{Secret, masked};
+use crate::secret::{Secret, masked, masked_at};
 use crate::source::ModuleFetchError;
 
 /// How much of the end of the messages is kept, in bytes.
@@ -39,17 +39,15 @@ impl Words {
         // The rest of a line can start within a secret, which is then not recognised.
         let is_cut = self.count > self.kept.len();
         let kept = self.kept.splitn(2, |byte| is_cut && b"\n\r".contains(byte)).nth(is_cut.into());
-        // Git trims, shortens and recodes lines before they arrive here.
+        // Git splits, trims, shortens and recodes lines before they arrive here.
         let is_ascii = passwords.iter().all(|it| it.expose().is_ascii());
         let plain = |text: &str| if is_ascii { text.to_owned() } else { in_any_encoding(text) };
-        let kept = plain(&String::from_utf8_lossy(kept.unwrap_or_default())).into_bytes();
-        let passwords: Vec<_> =
-            passwords.iter().map(|it| Secret::new(plain(it.expose()).trim())).collect();
-        let kept = passwords.iter().fold(kept, |kept, password| password.masked_in(kept));
-        let text = String::from_utf8_lossy(&kept);
+        let text = plain(&String::from_utf8_lossy(kept.unwrap_or_default()));
+        let parts = passwords.iter().flat_map(|it| it.expose().split(['\n', '\r']));
+        let passwords: Vec<_> = parts.map(|it| Secret::new(plain(it).trim())).collect();
         let lines = text.split(['\n', '\r']).map(str::trim);
         let lines = lines.filter(|line| !line.is_empty() && !is_progress(line));
-        let lines = lines.map(|line| masked_end(line, &passwords));
+        let lines = lines.map(|line| without_passwords(line, &passwords));
         let clean = |c: char| if c.is_control() { ' ' } else { c };
         let lines = lines.map(|line| line.chars().map(clean).collect::<String>());
         let text = masked(&lines.collect::<Vec<_>>().join("; "));
@@ -66,13 +64,13 @@ fn in_any_encoding(text: &str) -> String {
     marked.into_iter().collect()
 }
 
-/// Masks the start of a password at the end of a line.
-fn masked_end(line: &str, passwords: &[Secret]) -> String {
+/// Masks the passwords in a line, and the start of one at its end.
+fn without_passwords(line: &str, passwords: &[Secret]) -> String {
     let is_start = |end: &str| passwords.iter().any(|it| it.expose().starts_with(end));
     let starts =
         line.char_indices().map(|(at, _)| at).filter(|at| line.len() - at >= SHORTEST_PART);
-    let mut found = starts.filter(|at| is_start(&line[*at..]));
-    found.next().map_or_else(|| line.to_owned(), |at| format!("{}***", &line[..at]))
+    let ends = starts.filter(|at| is_start(&line[*at..])).map(|at| at..line.len());
+    masked_at(line, passwords.iter().flat_map(|it| it.places_in(line)).chain(ends).collect())
 }
 
 fn is_progress(line: &str) -> bool {
@@ -114,6 +112,14 @@ mod tests {
         ] {
             assert_eq!(text(stderr), expected);
         }
+    }
+
+    #[test]
+    fn passwords_that_overlap_are_masked_together() {
+        let mut words = Words::default();
+        words.take(b"remote: the wrong hunter2hunter2 again").unwrap();
+        let passwords = ["the wrong hunt", "hunter2hunter2"].map(Secret::new);
+        assert_eq!(words.text(&passwords), "remote: *** again");
     }
 
     #[test]
