@@ -640,6 +640,18 @@ fn a_repository_cannot_have_the_tools_skip_large_files() {
         let outcome = scene.install(tag, []).expect_code(code);
         assert_eq!(outcome.stderr.contains("`lfs.fetchexclude`"), code != 0, "{outcome}");
     }
+    for (tag, settings, attributes, code) in [
+        ("plain", "[lfs]\nlocksVerify = false\n", "", 0),
+        ("include", "[include]\npath = other\n", "", 10),
+        ("errors", "[lfs]\nskipDownloadErrors = true\n", "", 10),
+        ("malformed", "[", "", 10),
+        ("rewritten", "", ".lfsconfig ident\n", 10),
+    ] {
+        let attributes = format!("big filter=lfs\n{attributes}");
+        repository.commit([(".lfsconfig", settings), (".gitattributes", &attributes)], tag);
+        scene.root(tag, [("x", &repository.source(&format!("?ref={tag}")))]);
+        scene.install(tag, []).expect_code(code);
+    }
 }
 
 #[test]

@@ -78,7 +78,7 @@ impl Repository {
         for (before, after) in heads {
             let before = before.map_or_else(|| empty.clone(), |it| it.to_string());
             self.refuse_new_twins(&before, &after.to_string()).await?;
-            self.refuse_new_rewriting(&empty, &before, &after.to_string()).await?;
+            self.refuse_new_rewriting(&before, &after.to_string()).await?;
         }
         Ok(())
     }
@@ -96,24 +96,27 @@ impl Repository {
 
     async fn refuse_new_rewriting(
         &self,
-        empty: &str,
         before: &str,
         after: &str,
     ) -> Result<(), ModuleFetchError> {
-        let changes = async |filter, from, to| self.changed_attributes(filter, from, to).await;
-        if changes("--raw", before, after).await?.is_empty() {
+        if self.changed_attributes("--raw", before, after).await?.is_empty() {
             return Ok(());
         }
         for commit in [before, after] {
-            if !changes(NAMES_REWRITING, empty, commit).await?.is_empty()
-                || changes("--raw", empty, commit).await?.contains(" 160000 ")
-            {
+            if self.may_rewrite_files(commit).await? {
                 return Err(refused(
                     "the default branch may change an `ident` or `working-tree-encoding`, which affects the files of all versions",
                 ));
             }
         }
         Ok(())
+    }
+
+    /// Whether the attributes in `commit` may change more than line ends.
+    pub(super) async fn may_rewrite_files(&self, commit: &str) -> Result<bool, ModuleFetchError> {
+        let empty = self.output(&["mktree"]).await?;
+        let found = async |filter| self.changed_attributes(filter, &empty, commit).await;
+        Ok(!found(NAMES_REWRITING).await?.is_empty() || found("--raw").await?.contains(" 160000 "))
     }
 
     async fn changed_attributes(
@@ -125,7 +128,7 @@ impl Repository {
         self.output(&["diff-tree", "-r", "--text", filter, from, to, "--", ATTRIBUTES]).await
     }
 
-    async fn output(&self, arguments: &[&str]) -> Result<String, ModuleFetchError> {
+    pub(super) async fn output(&self, arguments: &[&str]) -> Result<String, ModuleFetchError> {
         let output = self.workspace.git(Reach::Local, arguments, Input::Nothing).await?;
         Ok(String::from_utf8_lossy(&output).trim().to_owned())
     }

@@ -5,7 +5,8 @@
 //!   `.lfsconfig` has nothing but the address of a web server.
 //! - *A server that wants the user's logins*: git-lfs follows it to any address, with any login. So it runs
 //!   without the user's settings, unless the user has named or allowed its server.
-//! - *Settings that make the tools skip a file which a check has read*: the module is refused.
+//! - *Settings that make the tools skip a file which a check has read*: a module with large files may only have
+//!   settings that are known not to, in a plain file.
 //! - *Private files for a mirror*: `mirror` never runs git-lfs.
 
 use std::path::Path;
@@ -30,6 +31,9 @@ pub(super) const WITHOUT_LFS: [&str; 4] =
 
 /// A lock and the package cache need all files, whatever the user's checkouts leave out.
 const ALL_FILES: [&str; 2] = ["lfs.fetchinclude=", "lfs.fetchexclude="];
+
+/// The last parts of the settings with which git-lfs either gets a file or fails.
+const HARMLESS: &str = "access allowincompletepush batch concurrenttransfers gitprotocol lfspushurl lfsurl locksverify pushurl url";
 
 /// From a storage that the user's repositories share, a module would get any file whose digest it names.
 const OWN_STORAGE: &str = "lfs.storage=lfs";
@@ -113,24 +117,49 @@ impl Repository {
         &self,
         commit: &CommitId,
     ) -> Result<(), ModuleFetchError> {
-        for commit in self.head_commit().await?.iter().chain([commit]) {
-            let list =
-                ["config", &format!("--blob={commit}:.lfsconfig"), "--no-includes", "--list"];
-            // Git fails if there is no such file.
-            let listed = self.workspace.git(Reach::Local, &list, Input::Nothing).await;
-            // Git-lfs also finds settings in the lines of a value.
-            let listed = String::from_utf8_lossy(&listed.unwrap_or_default()).to_lowercase();
-            if let Some(setting) = ALL_FILES.iter().find(|it| listed.contains(*it)) {
-                let setting = setting.trim_end_matches('=');
-                let error =
-                    format!("`.lfsconfig` has `{setting}`, so the tools would skip large files");
-                let hint =
-                    "if this is your module, remove that setting, also from the default branch";
-                return Err(ExitCode::Verification.error(error).hint(hint).into());
+        let head = self.head_commit().await?;
+        let commits: Vec<String> = head.iter().chain([commit]).map(ToString::to_string).collect();
+        let mut has_settings = false;
+        for commit in &commits {
+            for entry in self.output(&["ls-tree", "-z", commit]).await?.split('\0') {
+                if entry.to_lowercase().ends_with("\t.lfsconfig") {
+                    has_settings = true;
+                    self.check_lfs_settings(entry).await?;
+                }
+            }
+        }
+        for commit in commits.iter().filter(|_| has_settings) {
+            if self.may_rewrite_files(commit).await? {
+                return Err(skipping("may be changed by `.gitattributes`"));
             }
         }
         Ok(())
     }
+
+    /// Checks the file of an entry `MODE TYPE OBJECT<tab>NAME`.
+    async fn check_lfs_settings(&self, entry: &str) -> Result<(), ModuleFetchError> {
+        let object = entry.split_whitespace().nth(2).filter(|_| entry.starts_with("100"));
+        let blob = format!("--blob={}", object.ok_or_else(|| skipping("is not a regular file"))?);
+        let listed = match self.output(&["config", &blob, "--no-includes", "--list"]).await {
+            Err(ModuleFetchError::Git { .. }) => return Err(skipping("is malformed")),
+            listed => listed?.to_lowercase(),
+        };
+        // Git-lfs also finds settings in the lines of a value.
+        let mut keys = listed.lines().filter_map(|line| line.split('=').next());
+        let is_harmless = |key: &str| {
+            key.rsplit('.').next().is_some_and(|name| HARMLESS.split(' ').any(|it| it == name))
+        };
+        keys.find(|key| !is_harmless(key)).map_or(Ok(()), |key| {
+            Err(skipping(&format!("has `{}`", key.chars().take(100).collect::<String>())))
+        })
+    }
+}
+
+fn skipping(problem: &str) -> ModuleFetchError {
+    let error = format!("`.lfsconfig` {problem}, so the tools might skip large files");
+    let hint =
+        "if this is your module, keep only `lfs.url` in that file, also on the default branch";
+    ExitCode::Verification.error(error).hint(hint).into()
 }
 
 /// The address that git-lfs starts from, unless the user has named or allowed it. `configured` is the one in
