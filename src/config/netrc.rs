@@ -51,13 +51,18 @@ pub fn read_netrc(environment: &Environment) -> Result<Vec<NetrcEntry>, NetrcErr
 }
 
 /// The entries that `git` may use. It always looks in the home directory. An invalid file is
-/// treated as an entry for any host. So is a value `default`, which git takes for the start of one.
+/// treated as an entry for any host. So is a value that contains `default`, which git can take for the start of one.
 pub fn netrc_of_git(environment: &Environment) -> Vec<NetrcEntry> {
-    let is_default = |word: &str| word.replace('\\', "").eq_ignore_ascii_case("default");
     let found = text_of(home_file(environment).as_deref()).ok().and_then(|text| {
         let mut entries = parse(&text).ok()?;
-        let has_word =
-            lines_of_git(&text).any(|line| line.split(|c| c == '"' || is_gap(c)).any(is_default));
+        let is_host = |word: &str| {
+            !word.contains('"') && entries.iter().any(|it| it.machine.as_deref() == Some(word))
+        };
+        let is_default = |word: &str| {
+            let plain = word.replace('\\', "").to_ascii_lowercase();
+            plain == "default" || (plain.contains("default") && !is_host(word))
+        };
+        let has_word = lines_of_git(&text).any(|line| line.split(is_gap).any(is_default));
         let is_hidden = has_word && entries.iter().all(|it| it.machine.is_some());
         entries.extend(is_hidden.then(|| entry(None)));
         Some(entries)
@@ -77,16 +82,20 @@ pub fn netrc_secrets_of_git(environment: &Environment) -> Vec<Secret> {
 /// and user names.
 fn secrets_in(text: &str) -> impl Iterator<Item = String> {
     const KEYWORDS: [&str; 6] = ["account", "default", "login", "macdef", "machine", "password"];
-    let mut secrets = BTreeSet::new();
+    let (mut secrets, mut before) = (BTreeSet::new(), String::new());
     for line in lines_of_git(text) {
         let words = line.split(is_gap);
-        let mut before = String::new();
         for word in words.filter(|word| !word.is_empty()) {
             let is_name = before == "machine" || (before == "login" && !may_be_token(word));
+            let is_password = before == "password";
             before = word.to_ascii_lowercase();
-            if !is_name && !KEYWORDS.contains(&&*before) {
+            if is_password || !(is_name || KEYWORDS.contains(&&*before)) {
                 secrets.insert(word.to_owned());
             }
+        }
+        // A comment can end with any word.
+        if line.contains('#') && before != "password" {
+            before.clear();
         }
         let is_start =
             |at: &usize| *at == 0 || !line[..*at].ends_with(|c: char| c.is_ascii_graphic());
@@ -98,7 +107,9 @@ fn secrets_in(text: &str) -> impl Iterator<Item = String> {
 
 /// The lines that some version of git may read.
 fn lines_of_git(text: &str) -> impl Iterator<Item = &str> {
-    text.lines().filter(|line| !line.trim_ascii_start().starts_with('#'))
+    /// Git may take the rest of a longer line for a new one.
+    const LONG: usize = 255;
+    text.lines().filter(|line| line.len() > LONG || !line.trim_ascii_start().starts_with('#'))
 }
 
 fn is_gap(c: char) -> bool {
@@ -210,6 +221,7 @@ mod tests {
     fn every_reading_of_a_password_is_known() {
         for (text, sent) in [
             ("MACHINE a PASSWORD\n\thunter2", "hunter2"),
+            ("machine a password\nDefault", "Default"),
             ("machine a password first password second", "first"),
             (r#"machine a password "two \"words\"\t" login u"#, "two \"words\"\t"),
             (r#"machine a password "old""#, "\"old\""),
@@ -231,7 +243,8 @@ mod tests {
             ("login default", true),
             ("account \"Default\"", true),
             ("account \"a\"default", true),
-            ("login defaults", false),
+            ("account \"a\";default", true),
+            ("machine default.example", false),
         ] {
             let text = format!("machine a {more} password p");
             std::fs::write(home.path().join(".netrc"), text).unwrap();

@@ -81,7 +81,7 @@ impl UserSettings {
             Some(("http", name)) => !value.is_empty() && !is_about_connection(name),
             // CI jobs often have a line of shell that prints the password.
             Some(("credential", "helper")) => {
-                ["password=", "credential="].iter().any(|it| value.contains(it))
+                ["password=", "credential=", "url="].iter().any(|it| value.contains(it))
             }
             Some(_) | None => false,
         })
