@@ -95,6 +95,17 @@ mod tests {
     use super::*;
 
     #[test]
+    fn only_this_users_group_is_private() {
+        let dir = tempfile::tempdir().unwrap();
+        fs::set_permissions(&dir, Permissions::from_mode(0o775)).unwrap();
+        // Only the administrator can give it away.
+        if lchown(&dir, Some(4321), Some(4321)).is_ok() {
+            let found = dir.path().metadata().unwrap();
+            assert!(system::is_open_to_others(dir.path(), &found, StickyBit::Ignored));
+        }
+    }
+
+    #[test]
     fn way_through_an_open_directory_is_foreign() {
         let root = tempfile::tempdir().unwrap();
         let at = |name: &str| root.path().join(name);

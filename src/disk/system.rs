@@ -348,13 +348,14 @@ pub(super) fn close_file(_file: &std::fs::File) -> io::Result<()> {
     Ok(())
 }
 
-/// Whether the mode or an access control list lets other users write. A group with the owner's number is the owner's alone, as many
-/// systems set it up.
+/// Whether the mode or an access control list lets other users write. A group with this user's number is theirs alone, as many
+/// systems set it up. That of the administrator often has other members.
 #[cfg(unix)]
 pub(super) fn is_open_to_others(path: &Path, found: &std::fs::Metadata, sticky: StickyBit) -> bool {
     use std::os::unix::fs::MetadataExt;
 
-    let others_write = if found.gid() == found.uid() { 0o002 } else { 0o022 };
+    let is_own_group = is_same_id(found.gid(), rustix::process::geteuid().as_raw());
+    let others_write = if is_own_group { 0o002 } else { 0o022 };
     let is_guarded = sticky == StickyBit::Suffices && found.mode() & 0o1000 != 0;
     // With a list, the group's bits are the most that it allows.
     let is_open_by_list = found.mode() & 0o020 != 0 && has_access_list(path);
