@@ -8,6 +8,7 @@ mod masked;
 use std::fmt;
 use std::ops::Range;
 
+use serde_json::Value;
 use url::Url;
 
 pub use masked::{masked, masked_url};
@@ -31,8 +32,23 @@ impl Secret {
     #[must_use]
     pub fn masked_in(&self, answer: Vec<u8>) -> Vec<u8> {
         let text = std::str::from_utf8(&answer).unwrap_or_default();
+        let secret = Self::new(self.0.trim());
+        let plain = secret.replaced_in(text);
+        let escaped = secret.replaced_in_json(plain.as_deref().unwrap_or(text));
+        escaped.or(plain).map_or(answer, String::into_bytes)
+    }
+
+    fn replaced_in(&self, text: &str) -> Option<String> {
         let places = self.places_in(text);
-        if places.is_empty() { answer } else { masked_at(text, places).into_bytes() }
+        (!places.is_empty()).then(|| masked_at(text, places))
+    }
+
+    /// JSON has several escapes for each character, so both texts are written anew.
+    fn replaced_in_json(&self, text: &str) -> Option<String> {
+        let document: Value = text.contains('\\').then(|| serde_json::from_str(text))?.ok()?;
+        let quoted = Value::from(self.expose()).to_string();
+        let escaped = quoted.strip_prefix('"')?.strip_suffix('"')?;
+        Self::new(escaped).replaced_in(&document.to_string())
     }
 
     /// Where `text` has the secret. These places can overlap.
@@ -130,6 +146,18 @@ mod tests {
             Secret::new("pass").masked_in("bad password u:pass".into()),
             b"bad password u:***"
         );
+    }
+
+    #[test]
+    fn escapes_of_json_do_not_hide_a_secret() {
+        for (secret, repeated) in [
+            ("hunter2hunter2\n", "hunter2hunter2"),
+            ("hunter2\thunter2", r"hunter2\thunter2"),
+            ("hunter2&\"/hunter2", r#"hunter2\u0026\"\/hunter2"#),
+        ] {
+            let answer = format!(r#"{{"message":"wrong {repeated}"}}"#).into_bytes();
+            assert_eq!(Secret::new(secret).masked_in(answer), br#"{"message":"wrong ***"}"#);
+        }
     }
 
     #[test]
