@@ -169,7 +169,12 @@ fn for_any_host(key: &str) -> Option<(&str, &str)> {
     let (url, name) = rest.rsplit_once('.').unwrap_or(("", rest));
     let authority = url.split_once("://").map_or(url, |(_, rest)| rest).split('/').next()?;
     let host = authority.rsplit('@').next()?.split(':').next()?;
-    (host.is_empty() || host.ends_with('*')).then_some((section, name))
+    // Anyone can get a name that matches `*.com`, or an address that matches `*.*.*.17`.
+    let domain = host.rsplit_once('*').map(|(_, domain)| domain.trim_matches('.'));
+    let is_of_one_owner =
+        |it: &str| it.contains('.') && it.contains(|c: char| c.is_ascii_alphabetic());
+    let is_limited = domain.map_or(!host.is_empty(), is_of_one_owner);
+    (!is_limited).then_some((section, name))
 }
 
 #[cfg(test)]
@@ -195,6 +200,10 @@ mod tests {
             ("http.cookiefile\n~/.cookies", true),
             ("http.delegation\nalways", true),
             ("http.https://*.sslcert\nme.pem", true),
+            ("http.https://*./.extraheader\nx", true),
+            ("http.https://*.com.extraheader\nx", true),
+            ("http.https://*.*.0.17:443/.extraheader\nx", true),
+            ("http.https://*.corp.example/.extraheader\nx", false),
             ("http.nextyear\nx", true),
             ("http.https://git.example/.cookiefile\n~/.cookies", false),
             ("http.extraheader\n", false),
