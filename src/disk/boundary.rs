@@ -72,6 +72,10 @@ impl Boundary {
         Self { package: other.and_then(|it| it.package.clone()), ..self }
     }
 
+    pub fn is_in_package(&self) -> bool {
+        self.package.is_some()
+    }
+
     /// Whether the way to `path` passes a hidden file in a package. The tools leave these out of copies.
     pub fn is_lost_in_copy(&self, path: &Path) -> bool {
         let Some(package) = &self.package else {

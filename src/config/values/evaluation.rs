@@ -358,6 +358,10 @@ impl Evaluation<'_> {
                 "`templatefile` or `yamldecode` inside `try` or `can`",
             ));
         }
+        if self.catches_errors && name.starts_with("file") && self.files.is_in_package() {
+            // The tools keep the modes in an archive, which can make a file unreadable.
+            return Err(ValueProblem::ToolOnly("a file of a package inside `try` or `can`"));
+        }
         // These two evaluate their arguments themselves, because errors in them are allowed.
         match name {
             "try" | "can" if call.expands_last => {

@@ -32,6 +32,10 @@ pub(in crate::config) struct Files {
 }
 
 impl Files {
+    pub(crate) fn is_in_package(&self) -> bool {
+        self.within.as_ref().is_some_and(Boundary::is_in_package)
+    }
+
     /// The file at `path` with links resolved, or `None` if it does not exist.
     pub(crate) fn find(&self, path: &str) -> Result<Option<PathBuf>, ValueProblem> {
         let refused =
@@ -43,8 +47,7 @@ impl Files {
             return Err(outside());
         }
         let file = self.base.join(clean_path(path));
-        let is_there = |it: &&Path| it.symlink_metadata().is_ok();
-        let Some(nearest) = file.ancestors().find(is_there) else {
+        let Some(nearest) = nearest_existing(&file)? else {
             return Ok(None);
         };
         let target = within.resolve(nearest).map_err(|_| outside())?;
@@ -87,6 +90,19 @@ impl Files {
         }
         Ok(bytes)
     }
+}
+
+/// The path itself, or else the last of its directories that exists. The tools use shorter, relative paths,
+/// so other errors than a missing file say nothing about what they find.
+fn nearest_existing(path: &Path) -> Result<Option<&Path>, ValueProblem> {
+    for step in path.ancestors() {
+        match step.symlink_metadata().map_err(|error| error.kind()) {
+            Ok(_) => return Ok(Some(step)),
+            Err(ErrorKind::NotFound | ErrorKind::NotADirectory) => {}
+            Err(_) => return Err(ValueProblem::ToolOnly("whether this file exists")),
+        }
+    }
+    Ok(None)
 }
 
 /// Whether a file is a state under another name, such as a `backend "local"` can choose, or what
@@ -188,6 +204,8 @@ mod tests {
         for path in ["sub", "a/b", "a\0", &"a".repeat(300)] {
             assert!(files.exists(path).is_err(), "{path}");
         }
+        let too_long = files.read(&"sub/".repeat(1024));
+        assert!(matches!(too_long, Err(ValueProblem::ToolOnly(_))), "{too_long:?}");
         assert!(Files::default().find("a").is_err());
     }
 }
