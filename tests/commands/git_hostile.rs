@@ -726,6 +726,30 @@ fn names_that_differ_in_invalid_bytes_are_not_confused() {
 }
 
 #[test]
+fn password_that_a_proxy_repeats_is_not_shown() {
+    let mut scene = ModuleScene::new();
+    scene
+        .server
+        .guard(|_| Some(Reply::file("text/plain", "wrong hunter2#hunter2").with_status(403)));
+    let proxy = scene.server.base_url().replace("http://", "u:hunter2%23hunter2@");
+    scene.scene.cx.env("http_proxy", proxy);
+    scene.root("a", [("m", "git::http://git.example/net.git")]);
+    let outcome = scene.install("a", []);
+    assert!(outcome.stderr.contains("remote: wrong ***"), "{outcome}");
+}
+
+#[test]
+fn source_in_a_package_cannot_depend_on_whether_a_file_is_readable() {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    let calls = "module \"m\" {\nsource = can(file(\"${path.module}/x\")) ? \"./a\" : \"./b\"\n}\n";
+    repository.commit([("main.tf", calls), ("x", ""), ("a/main.tf", "")], "v1");
+    scene.root("a", [("m", &repository.source("?ref=v1"))]);
+    let outcome = scene.install("a", ["--tool", "tofu"]).expect_code(12);
+    assert!(outcome.stderr.contains("inside `try` or `can`"), "{outcome}");
+}
+
+#[test]
 fn the_list_of_submodules_includes_no_file_of_this_machine() {
     let scene = ModuleScene::new();
     fs::write(scene.scene.cx.home().join("private"), "[not valid").unwrap();

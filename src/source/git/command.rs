@@ -123,8 +123,8 @@ pub struct GitProgram {
     pub ssh: SshVariables,
     /// The logins in `~/.netrc`, which git reads itself.
     pub netrc: Vec<Login>,
-    /// Whatever may be a secret in that file.
-    pub netrc_secrets: Vec<Secret>,
+    /// The secrets that git finds itself, in that file and in the variables for proxies.
+    pub secrets: Vec<Secret>,
     /// Whether `GIT_ASKPASS` or `SSH_ASKPASS` is set.
     pub has_askpass: bool,
     /// The directory for temporary repositories.
@@ -145,7 +145,7 @@ impl Default for GitProgram {
             http: None,
             ssh: SshVariables::default(),
             netrc: Vec::new(),
-            netrc_secrets: Vec::new(),
+            secrets: Vec::new(),
             has_askpass: false,
             temporary: std::env::temp_dir(),
             silence: Duration::from_secs(30),
@@ -290,7 +290,7 @@ impl GitProgram {
         if self.http.is_none() {
             access.environment.push(("GIT_ALLOW_PROTOCOL", "file".into()));
         }
-        access.passwords.extend(self.netrc_secrets.iter().cloned());
+        access.passwords.extend(self.secrets.iter().cloned());
         if let Some(login) = &source.login {
             access.passwords.extend(login.password.clone());
             if may_be_token(&login.user) {
