@@ -8,7 +8,7 @@ use std::time::Instant;
 
 use url::Url;
 
-use crate::address::{DirPattern, Hostname, Platform, ProviderAddr, Tool, unescape};
+use crate::address::{DirPattern, Hostname, Platform, ProviderAddr, Tool};
 use crate::auth::Credentials;
 use crate::commands::auth_parts::CredentialsPlaces;
 use crate::commands::cache_of_run::CacheOfRun;
@@ -36,8 +36,7 @@ use crate::ops::{
 };
 use crate::package::{Enforcement, ExpiredKeys, ModuleLimits, Revocations};
 use crate::registry::DiscoveryClient;
-use crate::secret::Secret;
-use crate::source::{GitProgram, ModuleGetter, RuledSource, Source, SshVariables};
+use crate::source::{GitProgram, GitProxy, ModuleGetter, RuledSource, Source, SshVariables};
 use crate::store::{PackageCache, PluginCache, ProofRules, SignerFile, UnlockedEntries};
 use crate::ui::{Printer, ProgressReporter, Totals};
 
@@ -461,9 +460,11 @@ impl<'e> Context<'e> {
                         program: variable(environment::GIT_SSH),
                     },
                     netrc: netrc_of_git(self.environment).into_iter().map(login).collect(),
-                    secrets: [netrc_secrets_of_git, proxy_passwords]
-                        .map(|find| find(self.environment))
-                        .concat(),
+                    netrc_secrets: netrc_secrets_of_git(self.environment),
+                    proxies: environment::PROXIES
+                        .into_iter()
+                        .filter_map(|name| GitProxy::of(name, self.environment.get(name)?))
+                        .collect(),
                     has_askpass: [environment::GIT_ASKPASS, environment::SSH_ASKPASS]
                         .into_iter()
                         .any(|name| variable(name).is_some()),
@@ -658,15 +659,4 @@ pub(super) fn platforms(texts: &[String]) -> Result<BTreeSet<Platform>, CommandE
 fn tool_of_environment(environment: &Environment) -> Result<Option<Tool>, CommandError> {
     let text = environment.non_empty(environment::PROVENDER_TOOL);
     Ok(text.map(str::parse).transpose()?)
-}
-
-/// The passwords in the variables for proxies, which need not be valid URLs.
-fn proxy_passwords(environment: &Environment) -> Vec<Secret> {
-    let password = |name: &&'static str| {
-        let (login, _) = environment.get(name)?.rsplit_once('@')?;
-        let (_, password) = login.split_once("://").map_or(login, |(_, it)| it).split_once(':')?;
-        let sent = unescape(password).unwrap_or_else(|| password.into());
-        Some(Secret::new(String::from_utf8_lossy(&sent)))
-    };
-    environment::PROXIES.iter().filter_map(password).collect()
 }

@@ -38,6 +38,7 @@ use super::effort::{Effort, Footprint, Run, TotalEffort};
 use super::git_access::{ALIAS, BEYOND_FENCE, GitAccess, quoted};
 use super::lfs::{Lfs, WITHOUT_LFS};
 use super::on_disk::make_view;
+use super::proxy::GitProxy;
 use super::source::{GitLogin, GitSource};
 use super::ssh::SshVariables;
 use super::words::Words;
@@ -123,8 +124,9 @@ pub struct GitProgram {
     pub ssh: SshVariables,
     /// The logins in `~/.netrc`, which git reads itself.
     pub netrc: Vec<Login>,
-    /// The secrets that git finds itself, in that file and in the variables for proxies.
-    pub secrets: Vec<Secret>,
+    /// Whatever may be a secret in that file.
+    pub netrc_secrets: Vec<Secret>,
+    pub proxies: Vec<GitProxy>,
     /// Whether `GIT_ASKPASS` or `SSH_ASKPASS` is set.
     pub has_askpass: bool,
     /// The directory for temporary repositories.
@@ -145,7 +147,8 @@ impl Default for GitProgram {
             http: None,
             ssh: SshVariables::default(),
             netrc: Vec::new(),
-            secrets: Vec::new(),
+            netrc_secrets: Vec::new(),
+            proxies: Vec::new(),
             has_askpass: false,
             temporary: std::env::temp_dir(),
             silence: Duration::from_secs(30),
@@ -290,7 +293,11 @@ impl GitProgram {
         if self.http.is_none() {
             access.environment.push(("GIT_ALLOW_PROTOCOL", "file".into()));
         }
-        access.passwords.extend(self.secrets.iter().cloned());
+        access.passwords.extend(self.netrc_secrets.iter().cloned());
+        for proxy in &self.proxies {
+            access.environment.push((proxy.variable, proxy.address.expose().into()));
+            access.passwords.push(proxy.password.clone());
+        }
         if let Some(login) = &source.login {
             access.passwords.extend(login.password.clone());
             if may_be_token(&login.user) {
