@@ -746,7 +746,7 @@ fn source_in_a_package_cannot_depend_on_whether_a_file_is_readable() {
     repository.commit([("main.tf", calls), ("x", ""), ("a/main.tf", "")], "v1");
     scene.root("a", [("m", &repository.source("?ref=v1"))]);
     let outcome = scene.install("a", ["--tool", "tofu"]).expect_code(12);
-    assert!(outcome.stderr.contains("inside `try` or `can`"), "{outcome}");
+    assert!(outcome.stderr.contains("a file of a package inside `try`"), "{outcome}");
 }
 
 #[test]

@@ -335,7 +335,9 @@ impl Evaluation<'_> {
         let (chosen, other) =
             if is_met { (&it.then, &it.otherwise) } else { (&it.otherwise, &it.then) };
         let chosen = self.value(chosen, names, depth)?;
-        let other = match self.value(other, names, depth) {
+        // An error in the other result takes its type away, which changes all values except text.
+        let catches_errors = self.catches_errors || Type::of(&chosen) != Type::Text;
+        let other = match (Self { catches_errors, ..*self }).value(other, names, depth) {
             Err(problem) if problem.is_invalid() && has_no_type(other) => return Ok(chosen),
             Err(problem) if problem.is_invalid() => {
                 return Err(ValueProblem::ToolOnly("a conditional with an invalid result"));
@@ -355,12 +357,14 @@ impl Evaluation<'_> {
         let name = call.name.strip_prefix("core::").unwrap_or(&call.name);
         if self.catches_errors && UNPREDICTABLE.contains(&name) {
             return Err(ValueProblem::ToolOnly(
-                "`templatefile` or `yamldecode` inside `try` or `can`",
+                "`templatefile` or `yamldecode` inside `try`, `can` or a result that is not chosen",
             ));
         }
         if self.catches_errors && name.starts_with("file") && self.files.is_in_package() {
             // The tools keep the modes in an archive, which can make a file unreadable.
-            return Err(ValueProblem::ToolOnly("a file of a package inside `try` or `can`"));
+            return Err(ValueProblem::ToolOnly(
+                "a file of a package inside `try`, `can` or a result that is not chosen",
+            ));
         }
         // These two evaluate their arguments themselves, because errors in them are allowed.
         match name {
@@ -439,10 +443,15 @@ impl Evaluation<'_> {
 /// Whether the type of an invalid expression is unknown to the tools. For `[upper()]`, for example,
 /// they know it.
 fn has_no_type(expression: &Expression) -> bool {
-    if let Expression::Index(_, key) = expression {
-        return matches!(**key, Expression::Number(_));
+    // The valid parts of a collection keep their types.
+    let has_no_parts = |of: &Expression| {
+        matches!(of, Expression::Name(_)) || *of == Expression::List(Vec::new()) || has_no_type(of)
+    };
+    if let Expression::Index(of, key) = expression {
+        return matches!(**key, Expression::Number(_)) && has_no_parts(of);
     }
-    matches!(expression, Expression::Attribute(..) | Expression::Call(_))
+    matches!(expression, Expression::Attribute(of, _) if has_no_parts(of))
+        || matches!(expression, Expression::Call(_))
 }
 
 /// The names bound by a `for`, with their values.
