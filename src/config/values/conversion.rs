@@ -40,10 +40,11 @@ impl Value {
     ) -> Result<Self, ValueProblem> {
         let mismatch = || mismatch(self, to.description());
         match (to, self) {
-            (Type::Any | Type::Unknown, _) => Ok(self.clone()),
+            (Type::Any, _) => Ok(self.clone()),
             (_, Self::Null) => Ok(Self::NullOf(to.kept())),
             (_, Self::NullOf(of)) if of == to => Ok(self.clone()),
             (_, Self::NullOf(_)) => Err(ValueProblem::ToolOnly("null with another type")),
+            (Type::Unknown, _) => Err(ValueProblem::ToolOnly("the type of an empty value")),
             (Type::Text, _) => self.as_text().map(Self::Text).ok_or_else(mismatch),
             (Type::Number, _) => self.as_number().map(Self::Number),
             (Type::Bool, _) => self.as_bool().map(Self::Bool).ok_or_else(mismatch),
@@ -154,7 +155,7 @@ impl Elements {
         }
         // The search for `any` takes as long as the type is, however few values there are.
         budget.charge(of.parts())?;
-        if matches!(self, Self::AsTheyAre) || !of.has(|it| *it == Type::Any) {
+        if matches!(self, Self::AsTheyAre) || !of.has(Type::is_any) {
             return Ok(values);
         }
         let types: Vec<Type> = values.iter().map(Type::of).collect();
@@ -172,14 +173,16 @@ impl Attribute {
         elements: Elements,
         budget: &Budget,
     ) -> Result<(Arc<str>, Value), ValueProblem> {
-        let given = members.get(name).filter(|it| !it.is_null());
-        let value = match (given, &self.default) {
-            (Some(value), _) => value,
-            (None, Some(default)) => {
+        let value = match (members.get(name), &self.default) {
+            (Some(value), _) if !value.is_null() => value,
+            // Null keeps its own type as far as the attribute leaves that open.
+            (Some(null), None | Some(Value::Null | Value::NullOf(_))) => {
+                if self.of.has(Type::is_any) { null } else { &Value::Null }
+            }
+            (_, Some(default)) => {
                 budget.charge(name.len() + default.size().bytes)?;
                 return Ok((Arc::clone(name), default.clone()));
             }
-            (None, None) if members.contains_key(name) => &Value::Null,
             (None, None) => {
                 let message = format!("the attribute `{}` is missing", name.escape_debug());
                 return Err(ValueProblem::Invalid(message));

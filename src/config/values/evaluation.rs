@@ -10,6 +10,7 @@
 use std::sync::Arc;
 
 use super::budget::{Budget, STEP};
+use super::context::Context;
 use super::conversion::mismatch;
 use super::files::Files;
 use super::functions;
@@ -63,20 +64,29 @@ impl Names<'_> {
 /// The context in which expressions are evaluated.
 #[derive(Clone, Copy)]
 pub(crate) struct Evaluation<'e> {
-    pub(crate) references: &'e dyn References,
-    pub(crate) files: &'e Files,
-    pub(crate) budget: &'e Budget,
+    references: &'e dyn References,
+    files: &'e Files,
+    budget: &'e Budget,
     /// Whether errors select another value, so that this program has to fail exactly where the tool does.
-    pub(crate) catches_errors: bool,
+    catches_errors: bool,
+    context: Context,
 }
 
 /// The functions that may fail for other arguments than in the tools.
 const UNPREDICTABLE: [&str; 2] = ["templatefile", "yamldecode"];
 
-impl Evaluation<'_> {
+impl<'e> Evaluation<'e> {
+    pub(crate) fn new(
+        references: &'e dyn References,
+        files: &'e Files,
+        budget: &'e Budget,
+    ) -> Self {
+        Self { references, files, budget, catches_errors: false, context: Context::Needed }
+    }
+
     pub(crate) fn evaluate(&self, expression: &Expression, depth: usize) -> Outcome {
         let names = Names { own: &Members::new(), outer: None };
-        self.value(expression, &names, depth)
+        Self { context: Context::of(expression), ..*self }.value(expression, &names, depth)
     }
 
     fn value(&self, expression: &Expression, names: &Names<'_>, depth: usize) -> Outcome {
@@ -254,6 +264,7 @@ impl Evaluation<'_> {
         if let Expression::Name(root) = of
             && names.get(root).is_none()
         {
+            self.context.require()?;
             return self.references.value(root, name, depth);
         }
         let of = self.value(of, names, depth)?;
@@ -336,8 +347,10 @@ impl Evaluation<'_> {
             if is_met { (&it.then, &it.otherwise) } else { (&it.otherwise, &it.then) };
         let chosen = self.value(chosen, names, depth)?;
         // An error in the other result takes its type away, which changes all values except text.
-        let catches_errors = self.catches_errors || Type::of(&chosen) != Type::Text;
-        let other = match (Self { catches_errors, ..*self }).value(other, names, depth) {
+        let strict =
+            Self { catches_errors: true, context: self.context.where_errors_pass(), ..*self };
+        let evaluation = if matches!(chosen, Value::Text(_)) { self } else { &strict };
+        let other = match evaluation.value(other, names, depth) {
             Err(problem) if problem.is_invalid() && has_no_type(other) => return Ok(chosen),
             Err(problem) if problem.is_invalid() => {
                 return Err(ValueProblem::ToolOnly("a conditional with an invalid result"));
@@ -347,13 +360,15 @@ impl Evaluation<'_> {
         let size = chosen.size().bytes.saturating_add(other.size().bytes);
         self.budget.charge(size)?;
         let common = match (Type::of(&chosen), Type::of(&other)) {
-            (Type::Any, of) | (of, Type::Any) => of,
+            (_, Type::Any) => return Ok(chosen),
+            (Type::Any, of) => of,
             (of, other) => Type::common(&[of, other])?,
         };
         chosen.convert(&common)
     }
 
     fn call(&self, call: &Call, names: &Names<'_>, depth: usize) -> Outcome {
+        self.context.require()?;
         let name = call.name.strip_prefix("core::").unwrap_or(&call.name);
         if self.catches_errors && UNPREDICTABLE.contains(&name) {
             return Err(ValueProblem::ToolOnly(

@@ -2,6 +2,7 @@
 //! of module calls can depend on variables, locals and functions.
 
 mod budget;
+mod context;
 mod conversion;
 mod evaluation;
 mod files;

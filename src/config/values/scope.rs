@@ -65,12 +65,7 @@ impl<'s> Scope<'s> {
 
     fn evaluate_at(&self, text: &ExpressionText, depth: usize) -> Outcome {
         let expression = text.parse(&self.budget)?;
-        let evaluation = Evaluation {
-            references: self,
-            files: &self.inputs.files,
-            budget: &self.budget,
-            catches_errors: false,
-        };
+        let evaluation = Evaluation::new(self, &self.inputs.files, &self.budget);
         evaluation.evaluate(&expression, depth).map_err(ValueProblem::shortened)
     }
 

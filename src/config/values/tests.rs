@@ -18,15 +18,9 @@ fn evaluate(expression: &str) -> Outcome {
     let vectors = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors");
     let files =
         Files { base: vectors.join("files/expressions"), within: Some(Boundary::of(&vectors)) };
-    let evaluation = Evaluation {
-        references: &NoReferences,
-        files: &files,
-        budget: &Budget::default(),
-        catches_errors: false,
-    };
     let parsed =
         parse_expression(expression).map_err(|error| ValueProblem::invalid(error.to_string()))?;
-    evaluation.evaluate(&parsed, 0)
+    Evaluation::new(&NoReferences, &files, &Budget::default()).evaluate(&parsed, 0)
 }
 
 /// The cases in a file of test vectors.
@@ -71,6 +65,12 @@ fn errors_that_the_tools_may_not_have_select_nothing() {
         r#"can(jsondecode("{\"a\": 1, \"a\": \"1\"}"))"#,
         r#"can(jsondecode("{\"é\": 1, \"e\\u0301\": 2}"))"#,
         r#"can(fileexists("f.json/x"))"#,
+        r#"true ? 1 : upper("a")"#,
+        r#"[for x in [1]: (true || can(x)) ? [x] : ["${lower("A")}"]]"#,
+        "can(1) ? [1] : (true ? null : tolist(null))",
+        r#"lookup(tomap({k = {a = tolist(null)}}), "b", {a = [1]})"#,
+        "concat(tolist([{a = [1]}]), tolist([{a = range(0)}]))",
+        "contains(toset([{a = tolist(null)}]), {a = null})",
         r#"yamldecode("a: !!null 0")"#,
         r#"yamldecode("--- >\nx\n")"#,
     ] {

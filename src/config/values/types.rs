@@ -17,7 +17,8 @@ pub(crate) enum Type {
     /// Matches every value: `any`, and the type of null.
     #[default]
     Any,
-    /// The tools know the type, but it is not stored here, e.g. the element type of an empty list.
+    /// The tools know the type, but it is not stored here, e.g. the element type of an empty list. Only
+    /// null can be converted to it.
     Unknown,
     Bool,
     Number,
@@ -105,6 +106,10 @@ impl Type {
     pub(crate) fn kept(&self) -> Self {
         let is_small = matches!(self, Self::Bool | Self::Number | Self::Text);
         if is_small { self.clone() } else { Self::Unknown }
+    }
+
+    pub(crate) fn is_any(&self) -> bool {
+        *self == Self::Any
     }
 
     pub(crate) fn is_unknown(&self) -> bool {

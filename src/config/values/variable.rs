@@ -83,11 +83,5 @@ pub(in crate::config) fn constant(expression: &Expression) -> Outcome {
 }
 
 pub(super) fn constant_within(expression: &Expression, budget: &Budget) -> Outcome {
-    let evaluation = Evaluation {
-        references: &NoReferences,
-        files: &Files::default(),
-        budget,
-        catches_errors: false,
-    };
-    evaluation.evaluate(expression, 0)
+    Evaluation::new(&NoReferences, &Files::default(), budget).evaluate(expression, 0)
 }

@@ -183,8 +183,12 @@ fn concat(arguments: &Arguments<'_>) -> Outcome {
     if !arguments.all.iter().all(is_list) {
         return Ok(all);
     }
-    let list = all.convert(&Type::List(Box::default()));
-    Ok(list.unwrap_or(all))
+    // Empty lists count, too.
+    let types: Vec<Type> = arguments.all.iter().map(Type::of).collect();
+    match Type::common(&types).and_then(|common| all.convert(&common)) {
+        Err(problem) if problem.is_invalid() => Ok(all),
+        list => list,
+    }
 }
 
 /// An index beyond the end starts again at the beginning.

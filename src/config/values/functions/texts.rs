@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::arguments::Arguments;
 use super::table::Function;
 use crate::config::values::problem::ValueProblem;
+use crate::config::values::types::Type;
 use crate::config::values::value::{Sequence, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
@@ -116,5 +117,5 @@ pub(super) fn texts_of(items: &[Value], kind: Sequence) -> Result<Value, ValuePr
     let text = |item: &Value| item.as_text().map(Value::Text);
     let texts: Option<Vec<Value>> = items.iter().map(text).collect();
     let texts = texts.ok_or_else(|| ValueProblem::invalid("an item is not a string"))?;
-    Ok(Value::sequence(kind, texts))
+    Ok(Value::sequence(kind, texts).holding(&Type::Text))
 }
