@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
-use url::Url;
+use url::{Position, Url};
 
 use crate::address::{DirPattern, Hostname, Platform, ProviderAddr, Tool};
 use crate::auth::Credentials;
@@ -313,7 +313,12 @@ impl<'e> Context<'e> {
                 // The value may contain a password.
                 let error = format!("the environment variable `{name}` is not a proxy URL");
                 let hint = "set it to a URL such as `http://proxy.example.com:3128`, or unset it";
-                return Err(ExitCode::Local.error(error).hint(hint).into());
+                let mut error = ExitCode::Local.error(error).hint(hint);
+                if value.contains('@') {
+                    error =
+                        error.hint("in a login, write `/` as `%2F`, `?` as `%3F` and `#` as `%23`");
+                }
+                return Err(error.into());
             }
         }
         Ok(())
@@ -612,7 +617,9 @@ fn is_proxy(text: &str) -> bool {
     let text = if text.contains("://") { text.to_owned() } else { format!("http://{text}") };
     let known = ["http", "https", "socks4", "socks4a", "socks5", "socks5h"];
     let url = text.parse::<Url>().ok();
-    url.is_some_and(|url| known.contains(&url.scheme()) && url.has_host())
+    // With a later `@`, what seems to be the host is a part of the password.
+    let has_host = |url: &Url| url.has_host() && !url[Position::BeforePath..].contains('@');
+    url.is_some_and(|url| known.contains(&url.scheme()) && has_host(&url))
 }
 
 fn file_names(args: &GlobalArgs, environment: &Environment) -> FileNames {

@@ -72,9 +72,9 @@ pub fn masked_url(url: &str) -> String {
     format!("{getter}{scheme}{login}@{rest}")
 }
 
-/// Finds the start and the end of the next URL, or of a query without one.
+/// Finds the start and the end of the next URL, of a query without one, or of the rest of a query with a space in it.
 fn next_url(text: &str) -> Option<(usize, usize)> {
-    let (start, mark) = text.match_indices([':', '?', ';', '#']).find_map(|(at, mark)| {
+    let (start, mark) = text.match_indices([':', '?', '&', ';', '#']).find_map(|(at, mark)| {
         let start = if mark == ":" { name_start(&text[..at]) } else { at };
         let begins =
             if mark == ":" { begins_url(text, start, at) } else { is_pair(&text[at + 1..]) };
@@ -242,7 +242,7 @@ fn masked_query(address: &str) -> String {
         Some((path, pair)) if is_pair(pair) => format!("{path};{}", masked_pair(pair, &SHOWN_KEYS)),
         Some(_) | None => path.to_owned(),
     };
-    let mut separator = '?';
+    let mut separator = if address.starts_with('&') { '&' } else { '?' };
     // A fragment or a value can contain another query, whose keys mean nothing here.
     let mut is_nested = false;
     while let Some(start) = rest.chars().next() {
@@ -396,6 +396,14 @@ mod tests {
             "",
         ] {
             assert_eq!(masked(text), text);
+        }
+    }
+
+    #[test]
+    fn query_goes_on_after_a_space_or_a_quotation_mark() {
+        for value in ["a; name=b", "\"a\"", "<a>"] {
+            let shown = masked(&format!("LFS: https://h/a?type={value}&sig=hunter2 failed"));
+            assert!(shown.ends_with("&sig=*** failed"), "{shown}");
         }
     }
 

@@ -182,7 +182,7 @@ fn wait_for_another_edit_can_be_interrupted() {
 #[test]
 fn proxy_that_is_none_is_told_and_not_shown() {
     let mut scene = LoginScene::new();
-    for odd in ["http://[bad", "ftp://u:hunter2@proxy.example:21"] {
+    for odd in ["http://[bad", "ftp://u:hunter2@proxy.example:21", "u:a@hunter2/b@h:1"] {
         scene.cx.env("HTTPS_PROXY", odd);
         let outcome = scene.mirror().expect_code(1);
         let told = outcome.stderr.contains("`HTTPS_PROXY` is not a proxy URL");

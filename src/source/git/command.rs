@@ -297,11 +297,12 @@ impl GitProgram {
         for proxy in &self.proxies {
             access.environment.push((proxy.variable, proxy.address.expose().into()));
             access.passwords.push(proxy.password.clone());
+            access.passwords.extend(secret_in_name(&proxy.user));
         }
         if let Some(login) = &source.login {
             access.passwords.extend(login.password.clone());
-            if may_be_token(&login.user) {
-                access.passwords.push(Secret::new(&login.user));
+            if let Some(secret) = secret_in_name(&login.user) {
+                access.passwords.push(secret);
                 // It would get the name as an argument.
                 access.removed.push("GIT_ASKPASS");
             }
@@ -329,6 +330,11 @@ impl GitProgram {
         access.settings = Some(file.into());
         Ok(access)
     }
+}
+
+/// The user name if it may be a token, or may hide a password behind an escaped colon.
+fn secret_in_name(user: &str) -> Option<Secret> {
+    (may_be_token(user) || user.contains([':', '%'])).then(|| Secret::new(user))
 }
 
 fn write_private(path: &RootedPath, text: &str) -> Result<(), DiskError> {

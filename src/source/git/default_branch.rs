@@ -127,11 +127,6 @@ impl Repository {
     ) -> Result<String, ModuleFetchError> {
         self.output(&["diff-tree", "-r", "--text", filter, from, to, "--", ATTRIBUTES]).await
     }
-
-    pub(super) async fn output(&self, arguments: &[&str]) -> Result<String, ModuleFetchError> {
-        let output = self.workspace.git(Reach::Local, arguments, Input::Nothing).await?;
-        Ok(String::from_utf8_lossy(&output).trim().to_owned())
-    }
 }
 
 /// The paths in a list with NUL bytes that some file systems take for another one in it.

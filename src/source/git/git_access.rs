@@ -182,6 +182,9 @@ impl GitProgram {
         let source = GitSource { asked_at, ..source };
         let settings = self.settings_for(&source).await?;
         settings.refuse_gaps_in_fence()?;
+        if !source.is_on_disk() {
+            settings.refuse_unclear_proxies()?;
+        }
         let redirected = settings.urls_with("followredirects").map(Secret::new).collect();
         let source = GitSource { redirected, ..source };
         let replacement = settings.replace(source.address())?;

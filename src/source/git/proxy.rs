@@ -12,22 +12,15 @@ use crate::secret::Secret;
 pub struct GitProxy {
     pub(super) variable: &'static str,
     pub(super) address: Secret,
-    /// As the proxy gets it.
+    pub(super) user: String,
     pub(super) password: Secret,
 }
 
 impl GitProxy {
     /// `None` if the `value` has no login. It need not be a valid URL.
     pub fn of(variable: &'static str, value: &str) -> Option<Self> {
-        let is_scheme = |it: &str| it.chars().all(|c| c.is_ascii_alphanumeric());
-        let with_scheme = value.split_once("://").filter(|(scheme, _)| is_scheme(scheme));
-        let (scheme, rest) = with_scheme.unwrap_or(("http", value));
-        // What seems to end the authority before any `@` is a part of the password.
-        let first = rest.find('@')?;
-        let end = rest[first..].find(['/', '?', '#']).map_or(rest.len(), |at| first + at);
-        let (login, server) = rest[..end].rsplit_once('@')?;
-        // For SOCKS, the path names a socket.
-        let path = Some(&rest[end..]).filter(|path| !path.contains('@')).unwrap_or_default();
+        let (scheme, rest) = scheme_and_rest(value);
+        let (login, server) = rest.rsplit_once('@')?;
         let (user, password) = login.split_once(':').unwrap_or((login, ""));
         let (user, password) = (decoded(user), decoded(password));
         let encoded = |part: &[u8]| byte_serialize(part).collect::<String>().replace('+', "%20");
@@ -36,10 +29,18 @@ impl GitProxy {
         let colon = if login.contains(':') { ":" } else { "" };
         Some(Self {
             variable,
-            address: Secret::new(format!("{scheme}://{name}{colon}{word}@{server}{path}")),
+            address: Secret::new(format!("{scheme}://{name}{colon}{word}@{server}")),
+            user: String::from_utf8_lossy(&user).into_owned(),
             password: Secret::new(String::from_utf8_lossy(&password)),
         })
     }
+}
+
+/// Splits the address of a proxy, which need not have a scheme.
+pub(super) fn scheme_and_rest(address: &str) -> (&str, &str) {
+    let is_scheme = |it: &str| it.chars().all(|c| c.is_ascii_alphanumeric());
+    let with_scheme = address.split_once("://").filter(|(scheme, _)| is_scheme(scheme));
+    with_scheme.unwrap_or(("http", address))
 }
 
 /// Decodes the escapes that are valid, as git does.
@@ -58,7 +59,7 @@ mod tests {
     fn login_has_only_one_reading() {
         for (value, address, password) in [
             ("me@corp:a!@b@h:1", "http://me%40corp:a%21%40b@h:1", "a!@b"),
-            ("https://u:50%off%21@h/x@y", "https://u:50%25off%21@h", "50%off!"),
+            ("https://u:50%off%21@h", "https://u:50%25off%21@h", "50%off!"),
             ("socks5://u:a/b +@h/socket", "socks5://u:a%2Fb%20%2B@h/socket", "a/b +"),
             ("http://u@h", "http://u@h", ""),
         ] {

@@ -264,4 +264,10 @@ impl Repository {
     pub(super) async fn remove(self) {
         on_blocking_pool(move || drop(self)).await;
     }
+
+    /// Runs git in the repository and returns its output without surrounding space.
+    pub(super) async fn output(&self, arguments: &[&str]) -> Result<String, ModuleFetchError> {
+        let output = self.workspace.git(Reach::Local, arguments, Input::Nothing).await?;
+        Ok(String::from_utf8_lossy(&output).trim().to_owned())
+    }
 }

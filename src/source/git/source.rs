@@ -267,6 +267,12 @@ pub(super) fn without_login(address: &str) -> Result<(String, Option<GitLogin>),
         Some((user, password)) => (user, Some(password)),
         None => (user, None),
     };
+    if password.is_some() && path.contains('@') {
+        // What seems to be the host may be a part of the password, and git would print it.
+        return Err(refused(
+            "it is unclear where its password ends; write `/` in a password as `%2F`, and `@` in a path as `%40`",
+        ));
+    }
     if !is_web {
         // ssh takes the user from the URL, but never a password.
         return Ok((format!("{scheme}://{user}@{host}{path}"), None));
@@ -350,6 +356,14 @@ mod tests {
 
     fn is_refused(url: &str) -> bool {
         matches!(parsed(url), Err(ModuleFetchError::BadGitSource { .. }))
+    }
+
+    #[test]
+    fn password_that_may_go_on_after_the_host_is_refused() {
+        assert!(is_refused("https://u:p@ss/word@h/a.git"));
+        for url in ["https://u:p@ss@h/a.git?ref=a@1", "https://u@h/@a/b.git"] {
+            assert!(!is_refused(url), "{url}");
+        }
     }
 
     #[test]

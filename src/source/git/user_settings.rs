@@ -4,13 +4,14 @@ use url::Url;
 
 use super::command::{GitProgram, Input, Reach, Workspace};
 use super::git_access::{ALIAS, is_web};
+use super::proxy::scheme_and_rest;
 use super::source::{GitSource, without_login};
 use crate::failure::ExitCode;
 use crate::http::place_of;
 use crate::source::ModuleFetchError;
 
 /// The output of `git config --null --list`. It can contain passwords.
-pub(super) struct UserSettings(String);
+pub(super) struct UserSettings(pub(super) String);
 
 /// The result of a setting `url.*.insteadOf`. It can contain a password.
 pub(super) struct Replacement {
@@ -106,6 +107,23 @@ impl UserSettings {
             .into())
     }
 
+    /// Fails if git would take a part of a proxy's password for its host, and print that.
+    pub(super) fn refuse_unclear_proxies(&self) -> Result<(), ModuleFetchError> {
+        let is_proxy = |key: &str| {
+            let is_of_http = key.starts_with("http.") && key.rsplit('.').next() == Some("proxy");
+            is_of_http || key == "remote.origin.proxy"
+        };
+        let proxies = self.entries().filter(|(key, _)| is_proxy(key));
+        let mut logins =
+            proxies.filter_map(|(_, it)| Some(scheme_and_rest(it).1.rsplit_once('@')?.0));
+        if !logins.any(|login| login.contains(['@', '/', '?', '#'])) {
+            return Ok(());
+        }
+        let error = "git cannot read the login in your setting `http.proxy`";
+        let hint = "in the login, write `@` as `%40`, `/` as `%2F`, `?` as `%3F` and `#` as `%23`";
+        Err(ExitCode::Local.error(error).hint(hint).into())
+    }
+
     /// Applies the first of the longest settings `url.*.insteadOf` that match, as git does.
     ///
     /// Git compares plain text, so a setting for `https://git.example` would also apply to
@@ -151,10 +169,33 @@ impl UserSettings {
 
 /// Whether a setting `http.NAME` is known to send no login. Git keeps adding settings, so all others count as logins.
 fn is_about_connection(name: &str) -> bool {
-    const STARTS: &str = "curloptresolve emptyauth followredirects keepalive lowspeed max minsessions noepsv \
-        pinnedpubkey postbuffer proactiveauth proxy receivepack retry schannel sslbackend sslca sslcipherlist \
-        ssltry sslverify sslversion uploadpack useragent version";
-    STARTS.split(' ').any(|start| name.starts_with(start))
+    const STARTS: [&str; 24] = [
+        "curloptresolve",
+        "emptyauth",
+        "followredirects",
+        "keepalive",
+        "lowspeed",
+        "max",
+        "minsessions",
+        "noepsv",
+        "pinnedpubkey",
+        "postbuffer",
+        "proactiveauth",
+        "proxy",
+        "receivepack",
+        "retry",
+        "schannel",
+        "sslbackend",
+        "sslca",
+        "sslcipherlist",
+        "ssltry",
+        "sslverify",
+        "sslversion",
+        "uploadpack",
+        "useragent",
+        "version",
+    ];
+    STARTS.iter().any(|start| name.starts_with(start))
 }
 
 /// Whether the start of an address, up to its `@`, ends with a password.
@@ -191,6 +232,20 @@ mod tests {
         ] {
             let settings = UserSettings(format!("file:config\0{entry}\0"));
             assert_eq!(settings.refuse_gaps_in_fence().is_err(), is_refused, "{entry}");
+        }
+    }
+
+    #[test]
+    fn proxy_whose_password_git_would_print_is_refused() {
+        for (entry, is_refused) in [
+            ("http.proxy\nhttp://u:a@b@h:1", true),
+            ("http.https://git.example/.proxy\nu:a/b@h:1", true),
+            ("remote.origin.proxy\nsocks5://u:a#b@h", true),
+            ("http.proxy\nhttp://u:a%40b!@h:1/", false),
+            ("http.proxy\nhttp://h:1/", false),
+        ] {
+            let settings = UserSettings(format!("file:config\0{entry}\0"));
+            assert_eq!(settings.refuse_unclear_proxies().is_err(), is_refused, "{entry}");
         }
     }
 
