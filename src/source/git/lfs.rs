@@ -5,13 +5,14 @@
 //!   `.lfsconfig` has nothing but the address of a web server.
 //! - *A server that wants the user's logins*: git-lfs follows it to any address, with any login. So it runs
 //!   without the user's settings, unless the user has named or allowed its server.
+//! - *An address that the user's `insteadOf` turns into that of another host*: it gets no settings either.
 //! - *Settings that make the tools skip a file which a check has read*: a module with large files may only have
 //!   settings that are known not to, in a plain file.
 //! - *Private files for a mirror*: `mirror` never runs git-lfs.
 
 use std::path::Path;
 
-use url::Url;
+use url::{Position, Url};
 
 use super::command::{GitProgram, Input, Reach, Workspace};
 use super::git_access::{is_web, quoted};
@@ -33,7 +34,18 @@ pub(super) const WITHOUT_LFS: [&str; 4] =
 const ALL_FILES: [&str; 2] = ["lfs.fetchinclude=", "lfs.fetchexclude="];
 
 /// The last parts of the settings with which git-lfs either gets a file or fails.
-const HARMLESS: &str = "access allowincompletepush batch concurrenttransfers gitprotocol lfspushurl lfsurl locksverify pushurl url";
+const HARMLESS: [&str; 10] = [
+    "access",
+    "allowincompletepush",
+    "batch",
+    "concurrenttransfers",
+    "gitprotocol",
+    "lfspushurl",
+    "lfsurl",
+    "locksverify",
+    "pushurl",
+    "url",
+];
 
 /// From a storage that the user's repositories share, a module would get any file whose digest it names.
 const OWN_STORAGE: &str = "lfs.storage=lfs";
@@ -146,9 +158,8 @@ impl Repository {
         };
         // Git-lfs also finds settings in the lines of a value.
         let mut keys = listed.lines().filter_map(|line| line.split('=').next());
-        let is_harmless = |key: &str| {
-            key.rsplit('.').next().is_some_and(|name| HARMLESS.split(' ').any(|it| it == name))
-        };
+        let is_harmless =
+            |key: &str| key.rsplit('.').next().is_some_and(|name| HARMLESS.contains(&name));
         keys.find(|key| !is_harmless(key)).map_or(Ok(()), |key| {
             Err(skipping(&format!("has `{}`", key.chars().take(100).collect::<String>())))
         })
@@ -171,6 +182,10 @@ fn server_of_others(
     settings: &UserSettings,
 ) -> Result<Option<Url>, ModuleFetchError> {
     let own = source.asked_url();
+    let start = configured.as_ref().or(own.as_ref());
+    if let Some(start) = start.filter(|url| may_be_led_elsewhere(url, settings)) {
+        return Ok(Some(start.clone()));
+    }
     let is_elsewhere = |url: &Url| own.as_ref().is_none_or(|own| own.origin() != url.origin());
     let (url, by) = match configured.filter(is_elsewhere) {
         Some(url) => (Some(url), SpecifiedBy::Others),
@@ -180,6 +195,16 @@ fn server_of_others(
         None => (own, source.by),
     };
     Ok(url.filter(|url| http.rules().access(by, url) < Access::Everything))
+}
+
+/// Whether the user's `insteadOf` lets the path of `url` choose the host. In `USER@HOST:PATH`, git-lfs takes what
+/// follows the last `@` for it.
+fn may_be_led_elsewhere(url: &Url, settings: &UserSettings) -> bool {
+    let names_host = url[Position::BeforePath..].contains(['@', ':', '[', '%']);
+    match settings.replace(url.as_str()) {
+        Ok(replaced) => replaced.is_some_and(|it| names_host && !is_web(&it.address)),
+        Err(_) => true,
+    }
 }
 
 /// The web server that the `.lfsconfig` of a commit names.
@@ -201,5 +226,25 @@ pub(super) fn warn_of_pointers(source: &GitSource, dir: &Path) {
         log::warn!(
             "`{url}` uses git-lfs, but its large files were not downloaded; `mirror` never does that, and other commands need `git lfs install`"
         );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn path_cannot_choose_the_host_of_a_replacement() {
+        for (base, prefix, path, expected) in [
+            ("git@own:", "https://own/", "x@evil:repo", true),
+            ("https://u:p@other", "https://own/team", "team1/lfs", true),
+            ("https://u:p@other", "https://own/", ".evil/lfs", true),
+            ("git@own:", "https://own/", "team/net.git/info/lfs", false),
+            ("https://other/", "https://own/", "@team/lfs", false),
+        ] {
+            let settings = UserSettings(format!("url.{base}.insteadof\n{prefix}\0"));
+            let url = format!("https://own/{path}").parse().unwrap();
+            assert_eq!(may_be_led_elsewhere(&url, &settings), expected, "{path}");
+        }
     }
 }
