@@ -58,7 +58,12 @@ impl Checkout {
         };
         // With a final separator, a link would look like its target.
         for above in path.components().collect::<PathBuf>().ancestors() {
-            let Ok(real) = above.canonicalize() else { continue };
+            let real = match above.canonicalize() {
+                Ok(real) => real,
+                // Once the missing directory is created, the rest of the path can lead anywhere.
+                Err(_) if above.ends_with("..") => return true,
+                Err(_) => continue,
+            };
             if is_inside(&real) {
                 return true;
             }
@@ -165,6 +170,7 @@ mod tests {
             ("link/.", true),
             ("link/..", true),
             ("missing/../../cache", true),
+            ("../missing/../repository/cache", true),
         ] {
             let full = top.join("repository").join(path);
             assert_eq!(Checkout::default().contains(&full), is_inside, "{path}");
