@@ -90,9 +90,9 @@ impl InstallStore {
         self.provider_dir(addr).is_there().unwrap_or(true)
     }
 
-    /// Packages in additional directories with equivalent names, from which `terraform` and `tofu`
-    /// may run them. Blocks.
-    pub fn doubles(&self) -> Result<Vec<(PackageId, RootedPath)>, DiskError> {
+    /// Additional directories from which `terraform` and `tofu` may run a package: those with equivalent
+    /// names, and without a package those with invalid ones. For Terraform, `XN--a-` is `a`. Blocks.
+    pub fn doubles(&self) -> Result<Vec<(Option<PackageId>, RootedPath)>, DiskError> {
         if !self.root.is_dir() {
             return Ok(Vec::new());
         }
@@ -102,11 +102,12 @@ impl InstallStore {
         if let Some(error) = failures.into_iter().find(|error| !is_gone(error)) {
             return Err(error);
         }
-        let odd = inventory.odd_places().into_iter();
+        let odd = inventory.odd_places().into_iter().map(|(id, dir)| (Some(id), dir));
+        let odd = odd.chain(inventory.unparsed.into_iter().map(|dir| (None, dir)));
         Ok(odd.map(|(id, dir)| (id, self.root.join(dir))).collect())
     }
 
-    /// Removes the packages that [`Self::doubles`] finds. Blocks.
+    /// Removes the directories that [`Self::doubles`] finds. Blocks.
     pub fn remove_doubles(&self) -> Result<(), DiskError> {
         let doubles = self.doubles()?;
         doubles.iter().try_for_each(|(_, dir)| disk::remove_dir_all(dir))
@@ -269,6 +270,20 @@ fn remove_link(place: &RootedPath) -> Result<(), DiskError> {
 #[cfg(all(test, unix))]
 mod tests {
     use super::*;
+
+    #[test]
+    fn directories_that_the_tools_may_take_for_a_provider_are_removed() {
+        let root = tempfile::tempdir().unwrap();
+        let store = InstallStore::new(RootedPath::new(root.path()));
+        let names =
+            ["h.io/a/b", "XN--h-.io/a/b", "h.io/Xn－－a-/b", "h.io/A/xn－－b-", "h.io./a/b_"];
+        let dirs = names.map(|name| root.path().join(name).join("1.0.0/linux_amd64"));
+        for dir in &dirs {
+            std::fs::create_dir_all(dir).unwrap();
+        }
+        store.remove_doubles().unwrap();
+        assert_eq!(dirs.map(|dir| dir.exists()), [true, false, false, false, false]);
+    }
 
     #[test]
     fn unpacked_packages_are_linked_to_for_a_lock_file_and_copied_elsewhere() {

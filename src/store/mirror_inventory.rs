@@ -36,6 +36,8 @@ pub struct MirrorInventory {
     pub providers: BTreeMap<ProviderAddr, MirroredProvider>,
     /// Files and directories that belong to no provider.
     pub stray: Vec<PathBuf>,
+    /// The directories among them. The tools may take their invalid names for those of any provider.
+    pub(super) unparsed: Vec<PathBuf>,
 }
 
 /// What a mirror directory contains for a provider.
@@ -95,7 +97,7 @@ impl MirrorInventory {
             let host = Hostname::lenient_display(name).parse::<Hostname>().ok();
             match host.filter(|_| entry.is_directory()) {
                 Some(host) => inventory.take_host(&host, &entry, &mut reader),
-                None => inventory.stray.push(entry.path),
+                None => inventory.take_stray(entry),
             }
         }
         Ok((inventory, reader.failures))
@@ -161,6 +163,13 @@ impl MirrorInventory {
         self.stray.extend(others.map(|entry| entry.path));
     }
 
+    fn take_stray(&mut self, entry: Entry) {
+        if entry.is_directory() {
+            self.unparsed.push(entry.path.clone());
+        }
+        self.stray.push(entry.path);
+    }
+
     fn take_host(&mut self, host: &Hostname, dir: &Entry, reader: &mut Reader<'_>) {
         for namespace in usual_first(reader.entries(&dir.path), is_lower_case) {
             if !namespace.is_directory() {
@@ -175,7 +184,7 @@ impl MirrorInventory {
                         let provider = self.providers.entry(addr.clone()).or_default();
                         provider.take(&addr, &ty.path, reader);
                     }
-                    None => self.stray.push(ty.path),
+                    None => self.take_stray(ty),
                 }
             }
         }

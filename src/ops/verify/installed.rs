@@ -20,7 +20,9 @@ use crate::ops::blocking::on_blocking_pool;
 use crate::ops::results::verification::{Known, LookedAt};
 use crate::ops::verify::lock_file::{LockUnderTest, comparable, listed};
 use crate::ops::verify::modules::verify_modules;
-use crate::ops::{Finding, FindingKind, LockSite, OpError, Verification, requires_providers};
+use crate::ops::{
+    Finding, FindingKind, LockSite, OpError, Subject, Verification, requires_providers,
+};
 use crate::package::{DirectoryHashError, KnownContents, h1_of_directory, is_plugin_name};
 use crate::store::{InstallStore, KnownFiles, MirrorInventory, PackageCache};
 
@@ -125,10 +127,14 @@ async fn list(root: &InstalledRoot, request: &VerifyInstalledRequest) -> Result<
     let mut listed = compare_names(&lock, &InstallStore::new(dir), &installed, &request.platforms);
     let store = InstallStore::new(RootedPath::new(&root.providers_dir));
     for (id, dir) in on_blocking_pool(move || store.doubles()).await? {
-        let stray = Finding::new(FindingKind::Stray, &id).at(&dir);
-        let stray = stray.because(
-            "its name is equivalent to that of the installed package, and the tools may run either",
-        );
+        let reason = match id {
+            Some(_) => {
+                "its name is equivalent to that of the installed package, and the tools may run either"
+            }
+            None => "its name is invalid, and the tools may take it for that of a provider",
+        };
+        let subject = id.as_ref().map(Subject::from).unwrap_or_default();
+        let stray = Finding::new(FindingKind::Stray, subject).at(&dir).because(reason);
         listed.findings.push(lock.label(stray));
     }
     for dir in &request.vendor_dirs {
