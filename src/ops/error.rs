@@ -268,6 +268,8 @@ pub enum PackageFailure {
         got: String,
         /// Fingerprints of the provider's known keys.
         known: Vec<String>,
+        /// Whether only the mirror's own records name these.
+        is_only_recorded: bool,
     },
     /// Revoked keys are refused even if the registry still lists them.
     #[error("the package is signed by key `{fingerprint}`, which was revoked")]
@@ -628,8 +630,11 @@ impl Failure for PackageFailure {
             Self::DirectoryHash(source) => source.advice(),
             Self::Unpacked(source) => source.advice(),
             Self::Unsigned(demand) => ExitCode::Verification.hint(demand.hint()),
-            Self::ChangedKey { .. } => ExitCode::Verification
-                .hint("if the publisher changed keys, confirm the new key through a channel other than this registry, then run the command again with `--accept-new-keys`"),
+            Self::ChangedKey { is_only_recorded, .. } => {
+                let doubt = "this machine knows that key only from the mirror, so either key can be forged; pass the publisher's keys with `--keys FILE`";
+                let accept = "if the publisher changed keys, confirm the new key through a channel other than this registry, then run the command again with `--accept-new-keys`";
+                ExitCode::Verification.hints(is_only_recorded.then_some(doubt).into_iter().chain([accept]))
+            }
             Self::RevokedKey { .. } => ExitCode::Verification
                 .hint("do not use this release; ask the publisher to sign it again, or choose another version"),
             Self::Unproved(source) => ExitCode::Verification.hints(source.hints()),

@@ -279,6 +279,11 @@ impl ProviderProofs {
         }
     }
 
+    /// Whether this machine or the user's list has keys for the provider.
+    pub fn has_known_signers(&self) -> bool {
+        !self.known.is_empty()
+    }
+
     /// Whether this machine has verified a signature for the archive or files with this hash, by a key
     /// that may sign the provider. The cache has packages by all keys that registries have listed.
     /// Blocks.

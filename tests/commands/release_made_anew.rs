@@ -226,3 +226,13 @@ fn check_restores_the_parts_of_a_record_that_nothing_signs() {
     let outcome = scene.mirror([NET, "--check"]).expect_code(0);
     assert!(outcome.stdout.contains("kept 1 package"), "{outcome}");
 }
+
+#[test]
+fn new_machine_says_that_only_the_mirror_names_the_earlier_key() {
+    let mut scene = mirrored_then(net().version("0.9.0"), made_anew_by_a_stranger());
+    let doubt = "knows that key only from the mirror";
+    assert!(!scene.mirror([NET]).expect_code(10).stderr.contains(doubt));
+    scene.cx.env("XDG_DATA_HOME", scene.cx.path("data-of-another-machine"));
+    let outcome = scene.mirror([NET, "--no-cache"]).expect_code(10);
+    assert!(outcome.stderr.contains(doubt), "{outcome}");
+}

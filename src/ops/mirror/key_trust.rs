@@ -277,12 +277,14 @@ async fn judge(
     if known.contains(signer) || new_keys == NewKeys::Accept {
         return Ok(());
     }
+    let is_only_recorded = !known.is_empty() && !proofs.has_known_signers();
     let (proofs, is_of_registry) = (Arc::clone(proofs), registry_sums(meta).is_some());
     let may_be_first = move || is_of_registry || !proofs.is_published_unsigned();
     if known.is_empty() && on_blocking_pool(may_be_first).await {
         return Ok(());
     }
-    Err(PackageFailure::ChangedKey { got: signer.clone(), known: known.iter().cloned().collect() })
+    let known = known.iter().cloned().collect();
+    Err(PackageFailure::ChangedKey { got: signer.clone(), known, is_only_recorded })
 }
 
 /// Rejects an unsigned package if it needs a signature and the mirror does not already prove it.
