@@ -1,6 +1,6 @@
 //! Problems of module calls that only show in the module tree, not in the call's own file.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::address::{CallKey, CallKeyError, ModuleSourceError, Tool};
 use crate::config::ScanError;
@@ -93,6 +93,20 @@ impl ModuleProblem {
     /// everything recorded for it is kept.
     pub fn is_of_value(&self) -> bool {
         matches!(self, Self::Value { .. })
+    }
+}
+
+impl ModuleFailure {
+    /// Changes the paths that the message shows.
+    pub fn rename_paths(&mut self, shown: impl Fn(&Path) -> PathBuf) {
+        self.place.file = shown(&self.place.file);
+        if let ModuleProblem::NoDirectory { dir } | ModuleProblem::OutsidePackage { dir } =
+            &mut self.problem
+        {
+            *dir = shown(dir);
+        } else if let ModuleProblem::Scan(error) = &mut self.problem {
+            error.rename_paths(shown);
+        }
     }
 }
 

@@ -101,6 +101,18 @@ pub enum ScanError {
 }
 
 impl ScanError {
+    /// Changes the paths that the message shows.
+    pub(in crate::config) fn rename_paths(&mut self, shown: impl Fn(&Path) -> PathBuf) {
+        let (Self::Directory { directory, .. } | Self::Invalid { directory, .. }) = self;
+        *directory = shown(directory);
+        if let Self::Invalid { problems, source, .. } = self {
+            for problem in problems.iter_mut() {
+                problem.at.file = shown(&problem.at.file).into();
+            }
+            *source = Problems::of(problems);
+        }
+    }
+
     /// All problems, or none if the directory itself cannot be read.
     pub fn problems(&self) -> &[Problem] {
         match self {

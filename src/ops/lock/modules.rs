@@ -121,6 +121,7 @@ impl<'l> ModuleLocker<'l> {
             },
         };
         follow(&mut site, packages.origins(), packages.offline_versions(), self.jobs).await;
+        self.scratch.hide_in(&mut site.tree.walk);
         if !self.locks_modules || !ModuleName::concern(self.only, &site.tree.outcomes) {
             site.tree.outcomes.retain(|it| it.error.is_some());
             return Ok(Some(site.tree));

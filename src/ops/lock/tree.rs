@@ -372,8 +372,9 @@ async fn close(account: &RootAccount<'_>, effect: Effect) {
         return;
     };
     let path = &account.required.lock_path;
-    // `init` writes no file if nothing is required. After a failed module, that is unknown.
-    let may_be_absent = effect == Effect::Preview || !account.required.is_complete;
+    // `init` writes no file if nothing is required. After a failure, an empty one would claim that.
+    let needs_nothing = account.required.is_complete && account.required.requirements.is_empty();
+    let may_be_absent = effect == Effect::Preview || !needs_nothing;
     if new.providers.is_empty() && !path.exists() && may_be_absent {
         return;
     }

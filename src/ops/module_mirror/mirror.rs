@@ -47,6 +47,9 @@ pub async fn mirror_modules(
         failures = run.packages.apply_rules(&denied).await;
     }
     run.failures.extend(failures);
+    for tree in &mut run.trees {
+        run.packages.scratch.hide_in(&mut tree.walk);
+    }
     let hosts = run.trees.iter().flat_map(|tree| tree.walk.own_hosts());
     origins.note_own_hosts(hosts);
     run.outcomes

@@ -45,7 +45,7 @@ pub(super) struct Packages<'p> {
     places: StdMutex<BTreeMap<PackagePlace, Arc<Mutex<()>>>>,
     /// Only one task at a time writes repositories.
     repositories: Mutex<()>,
-    scratch: Scratch,
+    pub(super) scratch: Scratch,
     /// For everything in `scratch`.
     budget: DiskBudget,
 }

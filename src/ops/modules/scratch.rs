@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use tokio::sync::OnceCell;
 
+use crate::config::ModuleWalk;
 use crate::disk::{self, DiskError, RootedPath, TempDir};
 use crate::ops::blocking::on_blocking_pool;
 
@@ -34,6 +35,15 @@ impl Scratch {
         let dir = self.dir.get_or_try_init(make).await?;
         let number = self.count.fetch_add(1, Ordering::Relaxed);
         Ok(dir.path().join(number.to_string()))
+    }
+
+    /// Keeps temporary paths out of the failures of a walk. They are gone when the user reads about them.
+    pub(in crate::ops) fn hide_in(&self, walk: &mut ModuleWalk) {
+        let shown = |path: &Path| match self.path_in_package(path) {
+            Some(below) => Path::new("<package>").iter().chain(below).collect(),
+            None => path.to_owned(),
+        };
+        walk.failures.iter_mut().for_each(|failure| failure.rename_paths(shown));
     }
 
     /// The path of `file` in its package, if the file is here.
