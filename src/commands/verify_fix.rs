@@ -9,7 +9,7 @@ use crate::commands::error::CommandError;
 use crate::commands::package_sources::PackagesFrom;
 use crate::commands::roots::networks;
 use crate::config::{RootModule, temp_dir};
-use crate::document::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use crate::document::LOCK_FILE_NAME;
 use crate::http::Purpose;
 use crate::ops::module_mirror::{MirrorModulesRequest, fix_modules};
 use crate::ops::{
@@ -81,12 +81,17 @@ impl Fixing<'_> {
             // Modules without a lock entry are already reported, and must not stop the others.
             // Modules are the same on all platforms, so one platform is enough.
             let one = platforms.iter().take(1).cloned().collect();
-            let mode = LockMode::Keep;
-            failures.extend(self.install_kind(modules, &one, Kinds::Modules, mode).await?);
+            let has_findings = |name: &Option<String>| {
+                found.findings.iter().any(|it| it.subject.module.is_some() && it.lock == *name)
+            };
+            let roots: Vec<_> = modules.iter().filter(|(name, _)| has_findings(name)).collect();
+            failures.extend(self.install_kind(&roots, &one, Kinds::Modules, LockMode::Keep).await?);
         }
         if is_found(false) {
-            let mode = LockMode::Locked;
-            let installed = self.install_kind(modules, platforms, Kinds::Providers, mode);
+            let is_locked = |module: &RootModule| module.dir.join(LOCK_FILE_NAME).is_file();
+            let roots: Vec<_> = modules.iter().filter(|(_, module)| is_locked(module)).collect();
+            let installed =
+                self.install_kind(&roots, platforms, Kinds::Providers, LockMode::Locked);
             failures.extend(installed.await?);
         }
         Ok(failures)
@@ -94,7 +99,7 @@ impl Fixing<'_> {
 
     async fn install_kind(
         &self,
-        modules: &[(Option<String>, RootModule)],
+        modules: &[&(Option<String>, RootModule)],
         platforms: &BTreeSet<Platform>,
         kinds: Kinds,
         lock_mode: LockMode,
@@ -104,12 +109,7 @@ impl Fixing<'_> {
         let networks = networks(self.context, tools, PackagesFrom::Methods)?;
         let cache = self.context.cache_to_fill();
         for platform in platforms {
-            let lock = match kinds {
-                Kinds::Modules => MODULE_LOCK_NAME,
-                Kinds::All | Kinds::Providers => LOCK_FILE_NAME,
-            };
-            let locked = modules.iter().filter(|(_, module)| module.dir.join(lock).is_file());
-            let roots = locked.filter_map(|(name, module)| {
+            let roots = modules.iter().filter_map(|(name, module)| {
                 let network = networks.get(&module.tool)?;
                 Some(SourcedRoot {
                     name: name.clone(),

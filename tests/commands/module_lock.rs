@@ -518,10 +518,13 @@ fn verify_reports_a_local_caller_that_init_would_install_again() {
     scene.cx.run(["verify"]).expect_code(0);
     let path = scene.cx.work().join(".terraform/modules/modules.json");
     let manifest = fs::read_to_string(&path).unwrap();
-    for (old, new) in [("./near", "./other"), (r#""Key":"near""#, r#""Key":"other""#)] {
+    for (old, new, code, reason) in [
+        ("./near", "./other", 10, "another source is installed"),
+        (r#""Key":"near""#, r#""Key":"other""#, 11, "`init` would download"),
+    ] {
         fs::write(&path, manifest.replace(old, new)).unwrap();
-        let outcome = scene.cx.run(["verify"]).expect_code(11);
-        assert!(outcome.stdout.contains("`init` would download"), "{outcome}");
+        let outcome = scene.cx.run(["verify"]).expect_code(code);
+        assert!(outcome.stdout.contains(reason), "{outcome}");
         scene.cx.run(["verify", "--fix"]).expect_code(0);
         scene.cx.run(["verify"]).expect_code(0);
     }
@@ -543,4 +546,45 @@ fn verify_reports_a_downloaded_module_in_place_of_a_local_one() {
     let outcome = scene.cx.run(["verify"]).expect_code(10);
     assert!(outcome.stdout.contains("another source is installed"), "{outcome}");
     scene.cx.run(["verify", "--fix"]).expect_code(0);
+}
+
+#[test]
+fn verify_compares_local_calls_without_a_module_lock() {
+    for other in [&format!("{HOST}/acme/far/any"), "./other"] {
+        let scene = scene();
+        scene.cx.write("main.tf", "module \"m\" { source = \"./near\" }\n");
+        for file in ["near/main.tf", "other/main.tf", ".terraform.lock.hcl"] {
+            scene.cx.write(file, "");
+        }
+        let manifest = format!(r#"{{"Modules":[{{"Key":"m","Source":"{other}","Dir":"other"}}]}}"#);
+        scene.cx.write(".terraform/modules/modules.json", manifest);
+        let outcome = scene.cx.run(["verify"]).expect_code(10);
+        assert!(outcome.stdout.contains("another source is installed"), "{outcome}");
+        scene.cx.run(["verify", "--fix"]).expect_code(0);
+    }
+}
+
+#[test]
+fn mistakes_in_a_package_are_shown_without_its_temporary_path() {
+    for (text, shown) in [
+        ("module \"a\" { source = \"./gone\" }", "no directory `<package>/gone`"),
+        ("module {", "<package>/main.tf:1:"),
+    ] {
+        let scene = scene();
+        scene.cx.write("main.tf", format!("module \"m\" {{ source = \"{HOST}/acme/far/any\" }}"));
+        let archive = Reply::body(zip(&[file("main.tf", text)]));
+        scene.registry.route(&format!("{BASE}/1.0.0/module.zip"), archive);
+        for command in [&["lock"][..], &["mirror", "--root", ".", "--to", "mirror"]] {
+            let outcome = scene.cx.run(command).expect_code(1);
+            assert!(outcome.stderr.contains(shown), "{outcome}");
+        }
+    }
+}
+
+#[test]
+fn failed_lock_leaves_no_empty_lock_file() {
+    let scene = scene();
+    scene.cx.write("main.tf", module([("acme/net", "")]));
+    scene.cx.run(["lock", "--platform", "plan9_arm"]).expect_code(12);
+    assert!(!scene.cx.work().join(".terraform.lock.hcl").exists());
 }

@@ -5,6 +5,9 @@
 //! entry is compared with the directory where the module has to be. All files except hidden ones
 //! are read. Modules that are installed and called but not locked are reported, too. Entries that
 //! are no longer called, which the tools leave behind (facts/modules 3.2), are ignored.
+//!
+//! Local calls are checked even without a lock. Another source in the manifest can mean that the
+//! tools have computed one which no check has seen.
 
 use std::path::PathBuf;
 
@@ -37,8 +40,8 @@ pub(in crate::ops) struct VerifiedModules {
     pub(in crate::ops) failures: Vec<OpError>,
 }
 
-/// Compares the module lock of `root` with what is installed, if there is a lock. `name` is the
-/// root module's name in reports.
+/// Compares the module lock of `root` with what is installed. `name` is the root module's name in
+/// reports.
 pub(in crate::ops) async fn verify_modules(
     root: &RootModule,
     name: Option<&str>,
@@ -46,7 +49,10 @@ pub(in crate::ops) async fn verify_modules(
 ) -> VerifiedModules {
     let mut verified = VerifiedModules::default();
     match read_module_lock(root) {
-        Ok(None) => {}
+        Ok(None) => match misplaced_local_calls(root) {
+            Ok(findings) => verified.findings = findings,
+            Err(error) => verified.failures.push(error),
+        },
         Ok(Some(lock)) => {
             if let Err(error) = verified.compare(root, &lock, jobs).await {
                 verified.failures.push(error);
@@ -59,6 +65,20 @@ pub(in crate::ops) async fn verify_modules(
         Err(error) => verified.failures.push(error),
     }
     verified.label(name)
+}
+
+/// Checks the local calls of a root module without a module lock.
+fn misplaced_local_calls(root: &RootModule) -> Result<Vec<Finding>, OpError> {
+    let place = ModulesPlace::of(root);
+    let manifest = place.read(root.tool)?;
+    if manifest.records.is_empty() {
+        return Ok(Vec::new());
+    }
+    let installed =
+        Installed { root, lock: &ModuleLock::default(), manifest: &manifest, place: &place };
+    let mut walk = start_walk(root)?;
+    walk.run(|_| None);
+    Ok(walk.modules.iter().filter_map(|(key, it)| installed.local(key, it)).collect())
 }
 
 impl VerifiedModules {
@@ -261,18 +281,17 @@ impl Installed<'_> {
     }
 
     /// Checks the record of a local call. The tools use the directory in the record and ignore the
-    /// source. A downloaded module in its place may mean that they compute another source.
+    /// source.
     fn local(&self, key: &CallKey, module: &TreeModule) -> Option<Finding> {
         let source = module.source.as_ref().filter(|it| matches!(it, ModuleSource::Local(_)))?;
-        let record = self.manifest.records.get(key);
+        let Some(record) = self.manifest.records.get(key) else {
+            return self.unrecorded(key, source);
+        };
         let finding = Finding::new(FindingKind::Mismatch, subject(key, &source.redacted(), None));
-        if let Some(record) = record.filter(|it| !it.source.starts_with('.')) {
+        if !record.serves(source, None) {
             let finding = finding.at(&self.place.dir_of(key)).got(&masked_url(&record.source));
             return Some(finding.expected(source).because("another source is installed"));
         }
-        let Some(record) = record.filter(|it| it.serves(source, None)) else {
-            return self.unrecorded(key, source);
-        };
         if self.place.is_same_dir(&record.dir, &module.dir) {
             return None;
         }
