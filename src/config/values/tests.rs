@@ -72,6 +72,11 @@ fn errors_that_the_tools_may_not_have_select_nothing() {
         "concat(tolist([{a = [1]}]), tolist([{a = range(0)}]))",
         "contains(toset([{a = tolist(null)}]), {a = null})",
         r#"yamldecode("a: !!null 0")"#,
+        r#"yamldecode("a: |\n  x")"#,
+        r#"yamldecode("k:\n  |+\n  a\n  ")"#,
+        r#"yamldecode("{!!str <<: {x: 1}}")"#,
+        r#"yamldecode("[&a {x: &a 1}, *a]")"#,
+        r#"yamldecode("[&a <<, {*a : {x: 1}}]")"#,
         r#"yamldecode("--- >\nx\n")"#,
     ] {
         let value = on_deep_stack(|| evaluate(expression)).unwrap();

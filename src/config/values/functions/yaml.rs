@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use saphyr_parser::{Event, Parser, ScalarStyle, StrInput, Tag};
+use saphyr_parser::{Event, Parser, ScalarStyle, StrInput};
 
 use super::arguments::{Arguments, Outcome};
 use super::table::Function;
@@ -31,14 +31,14 @@ fn yamldecode(arguments: &Arguments<'_>) -> Outcome {
     let mut reader = Reader {
         parser: Parser::new_from_str(&text),
         anchors: BTreeMap::new(),
+        may_end_in_block: may_end_in_block(&text),
         budget: arguments.budget,
     };
     reader.document()
 }
 
 /// Whether the parser of the tools certainly reads the same in a text. It ends lines at more characters, and has
-/// its own rules for comments after quotes, for the escape `\/`, for keys in braces, for the names of anchors, and for the ends of texts
-/// in blocks.
+/// its own rules for comments after quotes, for the escape `\/`, for keys in braces, and for the names of anchors.
 fn is_read_alike(text: &str) -> bool {
     const ODD: [char; 5] = ['\u{7f}', '\u{85}', '\u{2028}', '\u{2029}', '\u{feff}'];
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
@@ -46,7 +46,6 @@ fn is_read_alike(text: &str) -> bool {
         && !["\"#", "'#", ":,", ":]", ":}", "\\/"].iter().any(|it| text.contains(it))
         && words_after(text, '?').chain(words_after(text, ':')).all(str::is_empty)
         && words_after(text, '&').all(|name| name.chars().all(|c| c == '&' || is_of_anchor(c)))
-        && !ends_in_block(text)
 }
 
 /// The rests of the words that begin with `mark`.
@@ -59,29 +58,19 @@ fn is_of_anchor(c: char) -> bool {
     c.is_ascii_alphanumeric() || "-_".contains(c)
 }
 
-/// Whether the last line is in a block, such as that of `a: |`, and has no line break.
-fn ends_in_block(text: &str) -> bool {
-    let indent = |line: &str| line.len() - line.trim_start().len();
-    let starts_block = |line: &str| {
-        let line = line.split(" #").next().unwrap_or_default().trim_end();
-        line.trim_end_matches(|c: char| c.is_ascii_digit() || "+-".contains(c))
-            .ends_with(['|', '>'])
-    };
-    let mut lines = text.split(['\n', '\r']).rev();
-    let mut inner = lines.next().map_or(0, indent);
-    let mut lines = lines.filter(|line| !line.trim().is_empty());
-    !text.ends_with('\n')
-        && lines.any(|line| {
-            let is_around = indent(line) < inner;
-            inner = inner.min(indent(line));
-            is_around && starts_block(line)
-        })
+/// Whether the last line has no line break, and may be in a block such as that of `a: |`, or start one.
+fn may_end_in_block(text: &str) -> bool {
+    let last = text.rsplit(['\n', '\r']).next().unwrap_or_default();
+    let is_outside = last.starts_with(|c: char| c.is_ascii_alphanumeric() || c == '-')
+        && !last.contains(['|', '>']);
+    !text.ends_with('\n') && !is_outside
 }
 
 struct Reader<'t> {
     parser: Parser<'t, StrInput<'t>>,
-    /// The values with anchors, by the number that the parser assigns.
+    /// The values with anchors, by the number that the parser counts up from 1.
     anchors: BTreeMap<usize, Value>,
+    may_end_in_block: bool,
     budget: &'t Budget,
 }
 
@@ -119,17 +108,20 @@ impl<'t> Reader<'t> {
             Event::Scalar(_, ScalarStyle::Literal | ScalarStyle::Folded, ..) if depth == 0 => {
                 return Err(ValueProblem::ToolOnly("a YAML document that is a single block"));
             }
-            Event::Scalar(text, style, anchor, tag) => {
-                (anchor, scalar(&text, style, tag.as_deref())?)
+            // The parser adds a line break to a block at the end, and the tools do not.
+            Event::Scalar(_, ScalarStyle::Literal | ScalarStyle::Folded, ..)
+                if self.may_end_in_block =>
+            {
+                return Err(ValueProblem::ToolOnly("YAML with a block and no final line break"));
             }
-            Event::SequenceStart(anchor, tag) => {
-                tag_name(tag.as_deref(), &["seq"])?;
-                (anchor, self.sequence(depth + 1)?)
+            Event::Scalar(.., Some(_))
+            | Event::SequenceStart(_, Some(_))
+            | Event::MappingStart(_, Some(_)) => {
+                return Err(ValueProblem::ToolOnly("a YAML value with a tag"));
             }
-            Event::MappingStart(anchor, tag) => {
-                tag_name(tag.as_deref(), &["map"])?;
-                (anchor, self.mapping(depth + 1)?)
-            }
+            Event::Scalar(text, style, anchor, None) => (anchor, scalar(&text, style)?),
+            Event::SequenceStart(anchor, None) => (anchor, self.sequence(depth + 1)?),
+            Event::MappingStart(anchor, None) => (anchor, self.mapping(depth + 1)?),
             Event::Alias(anchor) => return self.alias(anchor, depth),
             Event::Nothing
             | Event::StreamStart
@@ -141,6 +133,10 @@ impl<'t> Reader<'t> {
                 return Err(ValueProblem::invalid("the document has no value"));
             }
         };
+        // Both may have the same name, which the tools give to the outer one and the parser to the inner one.
+        if anchor > 0 && self.anchors.range(anchor..).next().is_some() {
+            return Err(ValueProblem::ToolOnly("a YAML anchor inside another one"));
+        }
         self.anchors.insert(anchor, value.clone());
         Ok(value)
     }
@@ -174,6 +170,9 @@ impl<'t> Reader<'t> {
             if event == Event::MappingEnd {
                 return Ok(Value::object(members));
             }
+            if matches!(event, Event::Alias(_)) {
+                return Err(ValueProblem::ToolOnly("a YAML alias as a key"));
+            }
             let key = self.value(event, depth)?.as_text();
             let key = key.ok_or_else(|| ValueProblem::invalid("a key is not a string"))?;
             let event = self.next()?;
@@ -194,25 +193,10 @@ impl<'t> Reader<'t> {
     }
 }
 
-/// The name of a YAML core tag, which must be one of `known`.
-fn tag_name<'t>(tag: Option<&'t Tag>, known: &[&str]) -> Result<&'t str, ValueProblem> {
-    match tag {
-        None => Ok(""),
-        Some(tag) if tag.is_yaml_core_schema() && known.contains(&&*tag.suffix) => Ok(&tag.suffix),
-        Some(tag) => Err(ValueProblem::invalid(format!("the tag `{tag}` is unknown"))),
-    }
-}
-
-fn scalar(text: &str, style: ScalarStyle, tag: Option<&Tag>) -> Outcome {
-    const TAGS: &[&str] = &["binary", "bool", "float", "int", "null", "str", "timestamp"];
-    match tag_name(tag, TAGS)? {
-        // For the tools, a block can be a number or null, too.
-        "" if !matches!(style, ScalarStyle::SingleQuoted | ScalarStyle::DoubleQuoted) => {
-            plain(text)
-        }
-        "" | "str" => Ok(text.into()),
-        _ => Err(ValueProblem::ToolOnly("a YAML value with a tag")),
-    }
+fn scalar(text: &str, style: ScalarStyle) -> Outcome {
+    // For the tools, a block can be a number or null, too.
+    let is_quoted = matches!(style, ScalarStyle::SingleQuoted | ScalarStyle::DoubleQuoted);
+    if is_quoted { Ok(text.into()) } else { plain(text) }
 }
 
 /// The value of a text without quotes.
@@ -311,7 +295,7 @@ mod tests {
             ("+1\n", ScalarStyle::Literal, "+1\n"),
             ("+1", ScalarStyle::SingleQuoted, "+1"),
         ] {
-            assert_eq!(&*scalar(text, style, None).unwrap().as_text().unwrap(), expected);
+            assert_eq!(&*scalar(text, style).unwrap().as_text().unwrap(), expected);
         }
     }
 
@@ -323,9 +307,6 @@ mod tests {
         for text in [
             "# b\u{2028}a: c\n",
             "a\n\u{feff}",
-            "a: |\n  x",
-            "a: |1\n   ",
-            "a: >-\n  x\n   y",
             "\"a\"#x\n",
             "a: &x:y 1",
             "[?d]",
