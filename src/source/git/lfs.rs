@@ -5,14 +5,14 @@
 //!   `.lfsconfig` has nothing but the address of a web server.
 //! - *A server that wants the user's logins*: git-lfs follows it to any address, with any login. So it runs
 //!   without the user's settings, unless the user has named or allowed its server.
-//! - *An address that the user's `insteadOf` turns into that of another host*: it gets no settings either.
+//! - *An address in which git-lfs sees another host than git*: it gets no settings either.
 //! - *Settings that make the tools skip a file which a check has read*: a module with large files may only have
 //!   settings that are known not to, in a plain file.
 //! - *Private files for a mirror*: `mirror` never runs git-lfs.
 
 use std::path::Path;
 
-use url::{Position, Url};
+use url::Url;
 
 use super::command::{GitProgram, Input, Reach, Workspace};
 use super::git_access::{is_web, quoted};
@@ -182,9 +182,10 @@ fn server_of_others(
     settings: &UserSettings,
 ) -> Result<Option<Url>, ModuleFetchError> {
     let own = source.asked_url();
-    let start = configured.as_ref().or(own.as_ref());
-    if let Some(start) = start.filter(|url| may_be_led_elsewhere(url, settings)) {
-        return Ok(Some(start.clone()));
+    let is_unclear = |address: &str| may_be_led_elsewhere(address, settings);
+    if is_unclear(source.address()) || configured.as_ref().is_some_and(|it| is_unclear(it.as_str()))
+    {
+        return Ok(configured.or(own));
     }
     let is_elsewhere = |url: &Url| own.as_ref().is_none_or(|own| own.origin() != url.origin());
     let (url, by) = match configured.filter(is_elsewhere) {
@@ -197,14 +198,17 @@ fn server_of_others(
     Ok(url.filter(|url| http.rules().access(by, url) < Access::Everything))
 }
 
-/// Whether the user's `insteadOf` lets the path of `url` choose the host. In `USER@HOST:PATH`, git-lfs takes what
-/// follows the last `@` for it.
-fn may_be_led_elsewhere(url: &Url, settings: &UserSettings) -> bool {
-    let names_host = url[Position::BeforePath..].contains(['@', ':', '[', '%']);
-    match settings.replace(url.as_str()) {
-        Ok(replaced) => replaced.is_some_and(|it| names_host && !is_web(&it.address)),
-        Err(_) => true,
-    }
+/// Whether the path of an address can choose the host, perhaps after the user's `insteadOf`. In
+/// `USER@HOST:PATH`, git-lfs takes what follows the last `@` for it.
+fn may_be_led_elsewhere(address: &str, settings: &UserSettings) -> bool {
+    let Ok(replaced) = settings.replace(address) else {
+        return true;
+    };
+    let address = replaced.as_ref().map_or(address, |it| &it.address);
+    let (start, rest) = address.split_once(':').unwrap_or_default();
+    let of_url = rest.strip_prefix("//").filter(|_| !start.contains('@'));
+    let path = of_url.map_or(rest, |rest| rest.trim_start_matches(|c| c != '/'));
+    !is_web(address) && (path.contains(['@', ':', '[']) || path.contains("%40"))
 }
 
 /// The web server that the `.lfsconfig` of a commit names.
@@ -243,8 +247,11 @@ mod tests {
             ("https://other/", "https://own/", "@team/lfs", false),
         ] {
             let settings = UserSettings(format!("url.{base}.insteadof\n{prefix}\0"));
-            let url = format!("https://own/{path}").parse().unwrap();
+            let url = format!("https://own/{path}");
             assert_eq!(may_be_led_elsewhere(&url, &settings), expected, "{path}");
         }
+        let is_unclear = |address| may_be_led_elsewhere(address, &UserSettings(String::new()));
+        assert!(is_unclear("git@own:x@evil:repo") && is_unclear("git@own:x@evil://a/b"));
+        assert!(!is_unclear("git@own:a/b.git") && !is_unclear("ssh://git@own:22/a/b.git"));
     }
 }
