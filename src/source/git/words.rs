@@ -50,8 +50,8 @@ impl Words {
         let parts = passwords.iter().flat_map(|it| it.expose().split(['\n', '\r']));
         let passwords: Vec<_> = parts.map(|it| Secret::new(plain(it).trim())).collect();
         let lines = text.split(['\n', '\r']).map(str::trim);
-        let lines = lines.filter(|line| !line.is_empty() && !is_progress(line));
-        let lines = lines.map(|line| without_passwords(line, &passwords));
+        let lines = lines.filter(|line| !line.is_empty() && !is_noise(line));
+        let lines = lines.map(|line| without_rest_of_url(without_passwords(line, &passwords)));
         let mut lines: Vec<_> =
             lines.map(|it| if may_quote { it } else { without_quote(it) }).collect();
         lines.dedup_by(|next, last| !may_quote && next == last);
@@ -75,6 +75,23 @@ fn without_quote(line: String) -> String {
     start.map(|start| format!("{} ***", &line[..start])).unwrap_or(line)
 }
 
+/// Masks the rest of a line from where a secret can start in a URL. Git and git-lfs print the addresses that a server
+/// sends, whole or in parts, however malformed they are. So nothing shows where one ends.
+fn without_rest_of_url(line: String) -> String {
+    let Some((before, url)) = line.split_once("//") else {
+        return line;
+    };
+    // The address of the repository is valid, and the reason follows it.
+    let is_of_repository = before.starts_with("fatal: ") && before.contains(" 'http");
+    // A URL that was cut off in its password seems to have an invalid port.
+    let has_login = url.contains('@') || url.contains("invalid port");
+    let kept = if has_login { Some(0) } else { url.find(['?', '#']).map(|at| at + 1) };
+    match kept.filter(|_| !is_of_repository) {
+        Some(kept) => format!("{before}//{}***", &url[..kept]),
+        None => line,
+    }
+}
+
 /// Replaces each run of characters outside of ASCII with one mark, so that their encoding does not matter.
 fn in_any_encoding(text: &str) -> String {
     let mark = |c: char| if c.is_ascii() { c } else { char::REPLACEMENT_CHARACTER };
@@ -92,12 +109,14 @@ fn without_passwords(line: &str, passwords: &[Secret]) -> String {
     masked_at(line, passwords.iter().flat_map(|it| it.places_in(line)).chain(ends).collect())
 }
 
-fn is_progress(line: &str) -> bool {
+fn is_noise(line: &str) -> bool {
     let line = line.trim_start_matches("remote: ");
     line.contains("% (")
         || line.ends_with(", done.")
         || line.starts_with("Cloning into ")
         || line.starts_with("Total ")
+        // These name a log that is already deleted, and our own filter.
+        || ["Errors logged to ", "Use `git lfs logs", "error: external filter "].iter().any(|it| line.starts_with(it))
         || line.starts_with("notice: HEAD points to an unborn branch")
 }
 
@@ -127,6 +146,27 @@ mod tests {
             (
                 "Cloning into 'clone'...\nremote: Counting objects:  50% (1/2)\rremote: Counting objects: 100% (2/2), done.\nfatal: early EOF",
                 "fatal: early EOF",
+            ),
+        ] {
+            assert_eq!(text(stderr), expected);
+        }
+    }
+
+    #[test]
+    fn no_part_of_a_malformed_address_is_shown() {
+        for (stderr, expected) in [
+            ("parse \"https://u:secret\": invalid port \":secret\"", "parse \"https://***"),
+            (
+                "warning: alternate https://h/a?f=\"a b\"&secret",
+                "warning: alternate https://h/a?***",
+            ),
+            (
+                "LFS: parse \"https://u:secret/x@h\": invalid port \":secret\"",
+                "LFS: parse \"https://***",
+            ),
+            (
+                "LFS: Get \"https://h/a\": EOF\nErrors logged to '/tmp/a'.",
+                "LFS: Get \"https://h/a\": EOF",
             ),
         ] {
             assert_eq!(text(stderr), expected);
