@@ -76,13 +76,26 @@ fn attributes(mut text: &str) -> impl Iterator<Item = (String, String)> {
     })
 }
 
-/// Replaces the few entities that occur in URLs.
+/// Replaces the entities of XML, each once. As in the tools, others stay as they are.
 fn unescaped(text: &str) -> String {
-    text.replace("&quot;", "\"")
-        .replace("&#34;", "\"")
-        .replace("&lt;", "<")
-        .replace("&gt;", ">")
-        .replace("&amp;", "&")
+    let mut parts = text.split('&');
+    let start = parts.next().unwrap_or_default().to_owned();
+    parts.fold(start, |mut plain, part| {
+        let known = part.split_once(';').and_then(|(name, rest)| Some((entity(name)?, rest)));
+        let (character, rest) = known.unwrap_or(('&', part));
+        plain.push(character);
+        plain + rest
+    })
+}
+
+fn entity(name: &str) -> Option<char> {
+    const NAMED: [(&str, char); 5] =
+        [("amp", '&'), ("apos", '\''), ("gt", '>'), ("lt", '<'), ("quot", '"')];
+    let Some(number) = name.strip_prefix('#').filter(|it| !it.contains('+')) else {
+        return NAMED.iter().find(|(it, _)| *it == name).map(|(_, character)| *character);
+    };
+    let (digits, radix) = number.strip_prefix('x').map_or((number, 10), |digits| (digits, 16));
+    char::from_u32(u32::from_str_radix(digits, radix).ok()?)
 }
 
 #[cfg(test)]
@@ -95,6 +108,10 @@ mod tests {
             (
                 "<html><head><META Name='terraform-get' CONTENT=\"http://h/a.zip?x=1&amp;y\"></head>",
                 Some("http://h/a.zip?x=1&y"),
+            ),
+            (
+                "<meta name=terraform-get content='a&#46;zip?b&#x3d;&amp;lt;&c;'>",
+                Some("a.zip?b=&lt;&c;"),
             ),
             ("<meta name=terraform-get content=http://h/a >", Some("http://h/a")),
             ("<meta charset=\"utf-8\"/><meta content='x' name='terraform-get'/>", Some("x")),
