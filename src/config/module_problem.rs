@@ -104,6 +104,8 @@ impl ModuleFailure {
             &mut self.problem
         {
             *dir = shown(dir);
+        } else if let ModuleProblem::Cycle(name) = &mut self.problem {
+            *name = shown(Path::new(name)).display().to_string();
         } else if let ModuleProblem::Scan(error) = &mut self.problem {
             error.rename_paths(shown);
         }

@@ -192,7 +192,7 @@ impl Failure for ShasumsError {
     fn advice(&self) -> Advice {
         ExitCode::Verification.hint(match self {
             Self::OtherName { .. } => {
-                "this may be an old release that was published as a new version; if the publisher confirms the name, run the command again with `--trust-filenames`"
+                "this may be an old release that was published as a new version; if the publisher confirms the name, `--trust-filenames` accepts it, unless the release also has the expected file"
             }
             Self::NotListed { .. } | Self::NoDigest { .. } => {
                 "the source contradicts itself; report this to its operator"

@@ -593,6 +593,9 @@ fn upgrade_hints(providers: usize, modules: usize) -> impl Iterator<Item = Strin
 /// Advice for a release whose date is needed but cannot be found.
 pub(super) fn without_date(advice: Advice) -> Advice {
     let Advice { exit_code, hints } = advice;
+    if exit_code == ExitCode::Verification {
+        return exit_code.hints(hints);
+    }
     let hint = "to choose releases whatever their age, pass `--min-age 0d`".to_owned();
     exit_code.hints(hints.into_iter().chain([hint]))
 }
