@@ -45,10 +45,13 @@ fn is_of_the_system(path: &Path) -> bool {
 }
 
 /// Opens a file that ends at the size that it reports, so that limits for sizes hold. A link may point to a
-/// system file, which reports none and may never end.
+/// system file, which reports none and may never end. Does not wait for another user to release a file.
 pub fn open_file(path: &Path) -> io::Result<io::Take<File>> {
-    let size = look(path)?.len();
-    Ok(File::open(path)?.take(size))
+    let (found, mut options) = (look(path)?, File::options());
+    if found.is_file() && system::is_anothers(&found) {
+        system::never_wait(&mut options);
+    }
+    Ok(options.read(true).open(path)?.take(found.len()))
 }
 
 pub(super) fn read(path: &Path, cap: u64) -> io::Result<Vec<u8>> {

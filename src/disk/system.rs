@@ -451,6 +451,18 @@ pub(super) fn follow_no_link(options: &mut std::fs::OpenOptions) {
 #[cfg(not(unix))]
 pub(super) fn follow_no_link(_options: &mut std::fs::OpenOptions) {}
 
+/// Makes opening fail instead of waiting, as for a file on which its owner has a lease.
+#[cfg(unix)]
+pub(super) fn never_wait(options: &mut std::fs::OpenOptions) {
+    use std::os::unix::fs::OpenOptionsExt;
+
+    options.custom_flags(rustix::fs::OFlags::NONBLOCK.bits().cast_signed());
+}
+
+/// Opening never waits on this system.
+#[cfg(not(unix))]
+pub(super) fn never_wait(_options: &mut std::fs::OpenOptions) {}
+
 /// Opens the file or directory at an absolute path for reading. Fails if any part of the path is a link, and
 /// does not block if it is a pipe.
 #[cfg(unix)]
