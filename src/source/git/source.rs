@@ -320,11 +320,15 @@ fn is_plain(authority: &str) -> bool {
 /// Checks that the URL parses. An unencoded `/`, `?` or `#` in a password would end the host too
 /// early.
 fn check_host(url: &str) -> Result<(), ModuleFetchError> {
-    let is_http = url.to_ascii_lowercase().starts_with("http");
-    if is_http && Url::parse(url).is_err() {
-        return Err(refused(
-            "its URL cannot be parsed; in a password, write `/` as `%2F`, `?` as `%3F` and `#` as `%23`",
-        ));
+    if !url.to_ascii_lowercase().starts_with("http") {
+        return Ok(());
+    }
+    let url = Url::parse(url).map_err(|_| {
+        refused("its URL cannot be parsed; in a password, write `/` as `%2F`, `?` as `%3F` and `#` as `%23`")
+    })?;
+    // In the setting that fixes the address of a host, these start a command or match all hosts.
+    if url.host_str().is_some_and(|host| host.starts_with(['-', '+', '*'])) {
+        return Err(refused("its host starts with `-`, `+` or `*`"));
     }
     Ok(())
 }
@@ -363,6 +367,13 @@ mod tests {
         assert!(is_refused("https://u:p@ss/word@h/a.git"));
         for url in ["https://u:p@ss@h/a.git?ref=a@1", "https://u@h/@a/b.git"] {
             assert!(!is_refused(url), "{url}");
+        }
+    }
+
+    #[test]
+    fn host_whose_address_cannot_be_fixed_is_refused() {
+        for host in ["-a.example", "u:p@%2Da.example", "－a.example", "+a.example"] {
+            assert!(is_refused(&format!("http://{host}/a.git")), "{host}");
         }
     }
 
