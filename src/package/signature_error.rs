@@ -78,6 +78,9 @@ pub enum SignatureError {
 impl Failure for SignatureError {
     fn advice(&self) -> Advice {
         ExitCode::Verification.hint(match self {
+            Self::UnknownIssuer { unfit, .. } if !unfit.is_empty() => {
+                "ask the publisher to repair the key in the registry, then try again"
+            }
             Self::UnknownIssuer { .. } => {
                 "if the publisher has a new key, ask them to add it to the registry, then try again"
             }
@@ -112,8 +115,10 @@ fn unknown_issuer(issuers: &[String], listed: &[String], unfit: &[(String, Unfit
         [one] => format!("the registry lists only `{one}`"),
         several => format!("the registry lists {}", keys(several)),
     };
-    _ = write!(text, ", and {rest}");
     let reasons: BTreeMap<_, _> = unfit.iter().cloned().collect();
+    if !issuers.iter().all(|id| listed.contains(id) && reasons.contains_key(id)) {
+        _ = write!(text, ", and {rest}");
+    }
     for (id, reason) in reasons.iter().take(MOST_KEYS) {
         _ = write!(text, "; `{id}` {reason}");
     }
