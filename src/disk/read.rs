@@ -8,6 +8,8 @@ use crate::disk::{DiskError, RootedPath, StickyBit, system};
 
 /// The directories of system devices and of the shell's own pipes (`<(COMMAND)`).
 const OF_THE_SYSTEM: [&str; 2] = ["/dev", "/proc"];
+/// Every user can create files there.
+const OF_ALL_USERS: &str = "/dev/shm";
 
 /// Reads the file at `path`, which may have at most `cap` bytes.
 ///
@@ -41,14 +43,15 @@ pub(super) fn look(path: &Path) -> io::Result<Metadata> {
 }
 
 fn is_of_the_system(path: &Path) -> bool {
-    OF_THE_SYSTEM.iter().any(|dir| path.starts_with(dir))
+    OF_THE_SYSTEM.iter().any(|dir| path.starts_with(dir)) && !path.starts_with(OF_ALL_USERS)
 }
 
 /// Opens a file that ends at the size that it reports, so that limits for sizes hold. A link may point to a
 /// system file, which reports none and may never end. Does not wait for another user to release a file.
 pub fn open_file(path: &Path) -> io::Result<io::Take<File>> {
     let (found, mut options) = (look(path)?, File::options());
-    if found.is_file() && system::is_anothers(&found) {
+    // Another user may have exchanged it by now, whatever was found.
+    if !is_of_the_system(path) {
         system::never_wait(&mut options);
     }
     Ok(options.read(true).open(path)?.take(found.len()))
@@ -119,6 +122,7 @@ mod tests {
         let error = read_capped(&path, 4).unwrap_err();
         assert_eq!(error.source.to_string(), "it is a pipe or device, not a file");
         assert_eq!(read_capped(Path::new("/dev/null"), 4).unwrap(), b"");
+        assert!(!is_of_the_system(Path::new("/dev/shm/.git")));
     }
 
     #[cfg(target_os = "linux")]
