@@ -1,7 +1,7 @@
 //! The directory of a module in its package.
 //!
 //! The text comes from sources, registries, redirects and lock files. The attack here is a
-//! directory outside the package, to use files that belong to somebody else: refused. A link that
+//! directory outside the package or in `.git`, to use files that belong to somebody else: refused. A link that
 //! leads out can only be noticed on the disk.
 
 use std::fmt;
@@ -31,6 +31,11 @@ impl PackageDir {
     /// The directory that the text of a module source names after `//`.
     pub fn of_source(source: &str) -> Result<Self, OutsidePackage> {
         split(source).subdir.parse()
+    }
+
+    /// Whether a path has a part `.git`. That does not belong to a package, so no hash covers it.
+    pub fn passes_git(path: &str) -> bool {
+        path.split(['/', '\\']).any(|part| part.eq_ignore_ascii_case(".git"))
     }
 
     pub fn is_whole(&self) -> bool {
@@ -70,7 +75,7 @@ impl FromStr for PackageDir {
     /// Accepts every spelling: the package itself is also empty or `/`.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let clean = clean_path(text.trim_start_matches('/'));
-        if clean.split(['/', '\\']).any(|part| part == "..") {
+        if clean.split(['/', '\\']).any(|part| part == "..") || Self::passes_git(&clean) {
             return Err(OutsidePackage(text.to_owned()));
         }
         Ok(Self(clean))
@@ -105,7 +110,7 @@ mod tests {
 
     #[test]
     fn a_directory_outside_the_package_is_refused() {
-        for text in ["..", "/..", "../x", "a/../..", "..\\x", "a/..\\x"] {
+        for text in ["..", "/..", "../x", "a/../..", "..\\x", "a/..\\x", ".git", "a/.GIT/x"] {
             assert!(text.parse::<PackageDir>().is_err(), "{text}");
         }
         assert!(PackageDir::of_source("https://h/a.zip//..?x=y").is_err());

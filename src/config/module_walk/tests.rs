@@ -224,7 +224,8 @@ fn a_package_has_no_files_elsewhere_read() {
     symlink("in", package.join("near")).unwrap();
     assert_eq!(keys(&read(&call("m", "./near"))), ["", "far", "far.m"]);
     symlink("../../own", package.join("away")).unwrap();
-    for source in ["./away", "../../own"] {
+    write(&package, &[(".git/x/main.tf", "")]);
+    for source in ["./away", "../../own", "./.git/x"] {
         let problem = read(&call("m", source)).failures.remove(0).problem;
         assert!(matches!(problem, ModuleProblem::OutsidePackage { .. }), "{problem}");
     }
