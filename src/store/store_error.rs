@@ -115,7 +115,7 @@ impl Failure for StoreError {
                 path.display()
             )),
             Self::ModuleLocation => {
-                ExitCode::Verification.hint("report it to the module's publisher")
+                ExitCode::Verification.hint("report it to the module's publisher; if it came from another mirror, verify that one")
             }
             Self::OtherArchive { .. } => ExitCode::Verification
                 .hint("find out where it comes from; `--check` replaces it with the one of the source"),
