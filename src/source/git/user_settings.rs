@@ -59,6 +59,7 @@ impl Workspace {
                 .hint("if `git` is a script, make it pass on all output unchanged")
                 .into());
         }
+        settings.refuse_login_of_origin(source.address())?;
         Ok(settings)
     }
 }
@@ -105,6 +106,18 @@ impl UserSettings {
             .error(error)
             .hint("remove it; the setting is only meant for FTP")
             .into())
+    }
+
+    /// Fails if git would prefer an address with a login to our `own`, and pass it on as an argument.
+    fn refuse_login_of_origin(&self, own: &str) -> Result<(), ModuleFetchError> {
+        let mut origins = self.entries().filter(|(key, _)| *key == "remote.origin.url");
+        if !origins.any(|(_, url)| url != own && is_web(url) && url.contains('@')) {
+            return Ok(());
+        }
+        let error =
+            "git would show the login in your global setting `remote.origin.url` to other users";
+        let hint = "remove it with `git config --global --unset-all remote.origin.url`";
+        Err(ExitCode::Local.error(error).hint(hint).into())
     }
 
     /// Fails if git would take a part of a proxy's password for its host, and print that.
@@ -246,6 +259,20 @@ mod tests {
         ] {
             let settings = UserSettings(format!("file:config\0{entry}\0"));
             assert_eq!(settings.refuse_unclear_proxies().is_err(), is_refused, "{entry}");
+        }
+    }
+
+    #[test]
+    fn global_origin_with_a_login_is_refused() {
+        for (url, is_refused) in
+            [("https://u:p@h/a", true), ("https://h/@a", false), ("git@h:a", false)]
+        {
+            let settings = UserSettings(format!("file:config\0remote.origin.url\n{url}\0"));
+            assert_eq!(
+                settings.refuse_login_of_origin("https://h/@a").is_err(),
+                is_refused,
+                "{url}"
+            );
         }
     }
 
