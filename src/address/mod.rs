@@ -5,6 +5,7 @@
 
 mod call_key;
 mod dir_pattern;
+mod git_name;
 mod go_url;
 mod hostname;
 mod idn;
@@ -29,6 +30,7 @@ mod tool;
 
 pub use call_key::{CallKey, CallKeyError, identifier_length, is_identifier};
 pub use dir_pattern::DirPattern;
+pub use git_name::{passes_git, plain_name};
 pub use go_url::{encode_pairs, query_pairs, sorted_query, split_query, unescape};
 pub use hostname::{Hostname, HostnameError};
 pub use module_addr::ModuleAddr;

@@ -101,7 +101,7 @@ impl RemoteModule {
             return Some("it is a path on this machine");
         }
         if self.subdir.parse::<PackageDir>().is_err() {
-            return Some("its subdirectory is outside the package");
+            return Some("its subdirectory is outside the package or in `.git`");
         }
         let scheme = go_url::scheme(self.url()).unwrap_or_default();
         let is_open = matches!(scheme.as_str(), "http" | "git");

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 use super::module_subdir::{clean_path, split};
+use super::passes_git;
 
 /// A directory in a package. `Display` separates its parts by `/`, and prints `.` for the package
 /// itself. A source may contain the wildcards `*` and `?` instead of a name.
@@ -16,7 +17,7 @@ use super::module_subdir::{clean_path, split};
 pub struct PackageDir(String);
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("the directory `{0}` is outside the package")]
+#[error("the directory `{}` is {}", .0, if passes_git(.0) { "in `.git`, which no hash covers" } else { "outside the package" })]
 pub struct OutsidePackage(pub String);
 
 impl PackageDir {
@@ -31,11 +32,6 @@ impl PackageDir {
     /// The directory that the text of a module source names after `//`.
     pub fn of_source(source: &str) -> Result<Self, OutsidePackage> {
         split(source).subdir.parse()
-    }
-
-    /// Whether a path has a part `.git`. That does not belong to a package, so no hash covers it.
-    pub fn passes_git(path: &str) -> bool {
-        path.split(['/', '\\']).any(|part| part.eq_ignore_ascii_case(".git"))
     }
 
     pub fn is_whole(&self) -> bool {
@@ -75,7 +71,7 @@ impl FromStr for PackageDir {
     /// Accepts every spelling: the package itself is also empty or `/`.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let clean = clean_path(text.trim_start_matches('/'));
-        if clean.split(['/', '\\']).any(|part| part == "..") || Self::passes_git(&clean) {
+        if clean.split(['/', '\\']).any(|part| part == "..") || passes_git(&clean) {
             return Err(OutsidePackage(text.to_owned()));
         }
         Ok(Self(clean))
@@ -110,7 +106,9 @@ mod tests {
 
     #[test]
     fn a_directory_outside_the_package_is_refused() {
-        for text in ["..", "/..", "../x", "a/../..", "..\\x", "a/..\\x", ".git", "a/.GIT/x"] {
+        for text in
+            ["..", "/..", "../x", "a/../..", "..\\x", "a/..\\x", ".git", "a/.GIT/x", "git~1"]
+        {
             assert!(text.parse::<PackageDir>().is_err(), "{text}");
         }
         assert!(PackageDir::of_source("https://h/a.zip//..?x=y").is_err());

@@ -57,6 +57,8 @@ pub enum ModuleProblem {
     /// A downloaded module calls a module outside its package.
     #[error("it is outside the package that calls it: `{}`", dir.display())]
     OutsidePackage { dir: PathBuf },
+    #[error("it is in a directory `.git` of its package, which no hash covers")]
+    InGit,
     /// A link in the user's repository leads out of it.
     #[error("the link `{}` is not followed", dir.display())]
     Link {
@@ -126,6 +128,7 @@ impl Failure for ModuleProblem {
             Self::Installed { .. } => {
                 ExitCode::Local.hint("use the source of that package, followed by `//DIRECTORY`")
             }
+            Self::InGit => ExitCode::Local.hint("ask the module's author to move it out of `.git`"),
             Self::NotInstalled => {
                 ExitCode::Local.hint("run `provender install --modules-only` first")
             }

@@ -33,7 +33,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use crate::address::{
-    CallKey, Hostname, ModuleSource, PackageDir, ProviderAddr, RegistryModule, Tool, clean_path,
+    CallKey, Hostname, ModuleSource, ProviderAddr, RegistryModule, Tool, clean_path, passes_git,
 };
 use crate::config::RootModule;
 use crate::config::module_problem::{CallPlace, ModuleFailure, ModuleProblem};
@@ -459,8 +459,9 @@ impl ModuleWalk {
         };
         if let Some(package) = &caller.package {
             return match package.resolve(&dir) {
-                Ok(_) if !PackageDir::passes_git(&resolved) => Ok(resolved),
-                Ok(_) | Err(_) => Err(ModuleProblem::OutsidePackage { dir }),
+                Ok(_) if passes_git(&resolved) => Err(ModuleProblem::InGit),
+                Ok(_) => Ok(resolved),
+                Err(_) => Err(ModuleProblem::OutsidePackage { dir }),
             };
         }
         let repository = self.repository.as_ref();

@@ -130,6 +130,7 @@ fn walk(root: &Path, tool: Tool) -> Result<Tree, ScanError> {
             | ModuleProblem::SameDirectory(_)
             | ModuleProblem::Installed { .. }
             | ModuleProblem::NotInstalled
+            | ModuleProblem::InGit
             | ModuleProblem::Link { .. } => panic!("{}", failure.problem),
         }
     }

@@ -227,7 +227,10 @@ fn a_package_has_no_files_elsewhere_read() {
     write(&package, &[(".git/x/main.tf", "")]);
     for source in ["./away", "../../own", "./.git/x"] {
         let problem = read(&call("m", source)).failures.remove(0).problem;
-        assert!(matches!(problem, ModuleProblem::OutsidePackage { .. }), "{problem}");
+        assert!(
+            matches!(problem, ModuleProblem::OutsidePackage { .. } | ModuleProblem::InGit),
+            "{problem}"
+        );
     }
     symlink("../../own/main.tf", package.join("away.tf")).unwrap();
     let problem = read("").failures.remove(0).problem;

@@ -9,12 +9,12 @@
 //!   any content is read.
 //! - *Endlessly nested directories*: the walk keeps its own list instead of recursing.
 
-use std::ffi::OsStr;
 use std::fs::{self, FileType};
 use std::io;
 use std::path::{Path, PathBuf};
 
 use super::archive::ModuleLimits;
+use crate::address::{passes_git, plain_name};
 use crate::failure::{Advice, ExitCode, Failure};
 
 /// Git's own files. They are not part of the module, and differ between equal clones.
@@ -118,7 +118,7 @@ impl ModuleFiles {
             for entry in fs::read_dir(&directory).map_err(unreadable)? {
                 let entry = entry.map_err(unreadable)?;
                 let (name, path) = (entry.file_name(), entry.path());
-                names.push(overlooked(&name));
+                names.push(plain_name(&name.to_string_lossy()));
                 if name == OF_GIT {
                     continue;
                 }
@@ -149,26 +149,7 @@ impl ModuleFiles {
 fn is_repository(names: &[String]) -> bool {
     let has = |name: &str| names.iter().any(|it| it == name);
     let is_bare = has("head") && (has("refs") || has("commondir"));
-    is_bare || names.iter().any(|name| is_dot_git(name))
-}
-
-/// Whether a file system may treat the name as `.git`. Git refuses the same names.
-pub(super) fn is_of_git(name: &str) -> bool {
-    is_dot_git(&overlooked(OsStr::new(name)))
-}
-
-fn is_dot_git(overlooked: &str) -> bool {
-    // The short name of `.git` on Windows.
-    matches!(overlooked, ".git" | "git~1")
-}
-
-/// Removes from a name what file systems ignore: case and some characters on macOS, and on Windows
-/// also a suffix.
-fn overlooked(name: &OsStr) -> String {
-    let is_overlooked = |c: char| matches!(c, '\u{200c}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{206a}'..='\u{206f}' | '\u{feff}');
-    let name = name.to_string_lossy().replace(is_overlooked, "");
-    let name = name.split(':').next().unwrap_or_default();
-    name.trim_end_matches(['.', ' ']).to_ascii_lowercase()
+    is_bare || names.iter().any(|name| passes_git(name))
 }
 
 #[cfg(test)]

@@ -19,11 +19,11 @@ use rawzip::time::UtcDateTime;
 use rawzip::{CompressionMethod, ZipArchiveWriter};
 use sha2::{Digest as _, Sha256};
 
+use crate::address::passes_git;
 use crate::disk::{self, DiskError, open_file};
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::hash::Sha256Digest;
 use crate::package::ModuleLimits;
-use crate::package::module::files::is_of_git;
 
 /// The earliest date in zip archives, 1980-01-01. Using it for all files keeps archives
 /// reproducible.
@@ -164,7 +164,7 @@ impl Search {
         for entry in fs::read_dir(dir).map_err(unreadable())? {
             let entry = entry.map_err(unreadable())?;
             let name = archivable(&entry.file_name().to_string_lossy(), &entry.path())?;
-            if !is_of_git(&name) {
+            if !passes_git(&name) {
                 self.take_entry(&entry.path(), &format!("{above}{name}"))?;
             }
         }
@@ -202,9 +202,7 @@ impl Search {
     /// Whether a file belongs to git. Such files are left out, since they differ between equal
     /// clones; links may point to them.
     fn is_bookkeeping(&self, real: &Path) -> bool {
-        let below = real.strip_prefix(&self.top).unwrap_or(real);
-        let mut parts = below.iter().map(|part| part.to_string_lossy());
-        parts.any(|part| is_of_git(&part))
+        passes_git(&real.strip_prefix(&self.top).unwrap_or(real).to_string_lossy())
     }
 }
 

@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 
 use super::archive::ModuleLimits;
 use super::archive_error::ModuleArchiveError;
-use super::files::{OF_GIT, is_of_git};
+use super::files::OF_GIT;
+use crate::address::passes_git;
 use crate::disk::create_new_file;
 use crate::package::archive::display_name;
 
@@ -153,7 +154,7 @@ impl<'d> ModuleTarget<'d> {
             return Ok(None);
         }
         // It cannot be left out, because the tools may read it: `git~1:main.tf`.
-        if text.split(['/', '\\']).any(is_of_git) {
+        if passes_git(text) {
             return Err(bad_name(name, "is another name for `.git` on some systems"));
         }
         let parts = text.split('/');
