@@ -229,8 +229,10 @@ fn refuses_bombs_of_bytes_entries_and_headers() {
     use tar::EntryType::{Directory, GNULongLink, XGlobalHeader};
 
     let zeros = vec![0; (1 << 20) + 1];
-    let error = tar_gz(&[("a", FILE, 0o644, &zeros)]).unwrap_err();
-    assert!(matches!(error, ModuleArchiveError::TooLarge { .. }), "{error}");
+    for name in ["a", ".git/a"] {
+        let error = tar_gz(&[(name, FILE, 0o644, &zeros)]).unwrap_err();
+        assert!(matches!(error, ModuleArchiveError::TooLarge { .. }), "{name}: {error}");
+    }
     let many = vec![("a", FILE, 0o644, &b""[..]); 101];
     let error = tar_gz(&many).unwrap_err();
     assert!(matches!(error, ModuleArchiveError::TooManyEntries { .. }), "{error}");

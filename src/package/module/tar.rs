@@ -89,8 +89,12 @@ impl Reader<'_, '_> {
             return self.take_long_name(&mut entry);
         }
         let is_file = kind.is_file() || kind.is_contiguous();
+        // Such entries would be decompressed for nothing.
+        let limit = self.target.byte_limit();
+        if is_file && entry.size() > limit {
+            return Err(ModuleArchiveError::TooLarge { limit });
+        }
         if !is_file && entry.size() > EXTENSION_CAP {
-            // Such an entry would be decompressed for nothing.
             return Err(ModuleArchiveError::Extension);
         }
         // Some readers apply an extension to a global header, others to the next file.
