@@ -133,7 +133,18 @@ impl GitProgram {
         // Clients of the mirror may need more of the history than this call.
         let mut part = part.clone();
         part.source.depth = None;
-        let part = &part;
+        let update = self.next_state(&part, served, locked, requests).await?;
+        update.repository.refuse_hidden_name(&update.refs, &part.source, &update.commit).await?;
+        Ok(update)
+    }
+
+    async fn next_state(
+        &self,
+        part: &CheckoutPart,
+        served: &ServedRepository,
+        locked: Option<&CommitId>,
+        requests: Requests,
+    ) -> Result<RepositoryUpdate, ModuleFetchError> {
         let (refs, old) = (served.refs().await?, served.files().await?);
         let git = self.going_on(&part.effort);
         let present = match &refs {

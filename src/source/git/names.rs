@@ -7,6 +7,7 @@
 //! - *A second commit with the same short id, and a branch or file with that name*: the branch is left out,
 //!   and the file is refused.
 //! - *A name that some versions of the tools take for another commit than this program*: the source is refused.
+//! - *A `ref` that a mirror does not serve, so that another name can take its place*: the source is refused.
 //! - *A commit that loses its last name, so that clients get another one for its short id*: it gets a tag.
 //! - *Such names and commits in the mirror itself*: `--check` reports those that the origin does not have.
 
@@ -107,6 +108,29 @@ impl Repository {
             return Err(ambiguous(name));
         }
         Ok(())
+    }
+
+    /// Fails if `source` only leads to `commit` by a name that a mirror with these `refs` does not serve.
+    pub(super) async fn refuse_hidden_name(
+        &self,
+        refs: &Refs,
+        source: &GitSource,
+        commit: &CommitId,
+    ) -> Result<(), ModuleFetchError> {
+        // `HEAD` still leads to a default branch that is hidden.
+        let is_head =
+            |name: &str| self.is_local_name(name) && (name == "HEAD" || refs.has_tag(name));
+        let (hidden, name) = (refs.hidden(), source.reference.as_deref().unwrap_or("HEAD"));
+        if hidden.is_empty()
+            || is_head(name)
+            || self.without(&hidden, source).await?.0.as_ref() == Some(commit)
+        {
+            return Ok(());
+        }
+        let error =
+            format!("a mirror cannot serve `{name}`, because git can take that name for another");
+        let hint = format!("use `ref={commit}`, or rename the branch or tag");
+        Err(ExitCode::Verification.error(error).hint(hint).into())
     }
 
     /// With a `depth`, the tools have to name a branch. If the origin has no default one, they guess.

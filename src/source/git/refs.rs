@@ -348,6 +348,13 @@ impl Refs {
         self.named.iter().filter(|(name, _)| !self.is_hidden(name))
     }
 
+    /// The branches and tags that clients do not see.
+    pub(super) fn hidden(&self) -> Self {
+        let mut named = self.named.clone();
+        named.retain(|name, _| self.is_hidden(name));
+        Self { head: None, named }
+    }
+
     /// Whether the git of clients could prefer this ref to the tag or commit with the same name, or cannot have it
     /// beside `origin/HEAD`. Clients also try full names such as `refs/tags/ID`, which git looks up below `refs/tags/`.
     fn is_hidden(&self, name: &str) -> bool {

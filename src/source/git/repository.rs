@@ -211,7 +211,7 @@ impl Repository {
     }
 
     /// Whether `name` means what a new clone has checked out.
-    fn is_local_name(&self, name: &str) -> bool {
+    pub(super) fn is_local_name(&self, name: &str) -> bool {
         let is_default =
             |branch| matches!(name.strip_suffix(branch), Some("" | "heads/" | "refs/heads/"));
         ["HEAD", "@"].contains(&name)
