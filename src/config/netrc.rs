@@ -65,12 +65,6 @@ pub fn netrc_of_git(environment: &Environment) -> Vec<NetrcEntry> {
         let has_word = lines_of_git(&text).any(|line| line.split(is_gap).any(is_default));
         let is_hidden = has_word && entries.iter().all(|it| it.machine.is_some());
         entries.extend(is_hidden.then(|| entry(None)));
-        // Git may remove quotes and escapes from a name, and find any host in it.
-        let is_quoted =
-            |it: &NetrcEntry| it.machine.as_ref().is_some_and(|it| it.contains(['"', '\\']));
-        if let Some(at) = entries.iter().position(is_quoted) {
-            entries.insert(at, entry(None));
-        }
         Some(entries)
     });
     found.unwrap_or_else(|| vec![entry(None)])
@@ -250,7 +244,6 @@ mod tests {
             ("account \"Default\"", true),
             ("account \"a\"default", true),
             ("account \"a\";default", true),
-            ("machine \"b.example\"", true),
             ("machine default.example", false),
         ] {
             let text = format!("machine a {more} password p");

@@ -182,6 +182,7 @@ impl GitProgram {
         let source = GitSource { asked_at, ..source };
         let settings = self.settings_for(&source).await?;
         settings.refuse_gaps_in_fence()?;
+        settings.refuse_other_remotes(source.address())?;
         if !source.is_on_disk() {
             settings.refuse_unclear_proxies()?;
         }
@@ -277,11 +278,14 @@ impl GitProgram {
     /// unencrypted connection, and before the login of the source.
     fn may_log_in(&self, url: &Url, access: Access, has_own_login: bool) -> bool {
         let host = url.host_str().unwrap_or_default().trim_end_matches('.');
+        let plain = |name: &str| name.replace(['"', '\\', '[', ']'], "").to_ascii_lowercase();
         let is_for = |it: &&Login, place: &str| {
-            let own = it.place.as_deref();
-            own.is_none_or(|own| own.eq_ignore_ascii_case(place))
+            it.place.as_deref().is_none_or(|own| plain(own) == plain(place))
         };
+        // Versions of git differ in how they read names, so any entry may match a port that others chose.
+        let is_unsure = access < Access::Everything && url.port().is_some();
         let taken = self.netrc.iter().find(|it| is_for(it, host));
+        let taken = taken.or(self.netrc.first().filter(|_| is_unsure));
         if has_own_login {
             return taken.is_none();
         }
@@ -529,6 +533,7 @@ mod tests {
             ("https://git.example:8443/x", vec![host], true, false),
             ("https://git.example.:8443/x", vec![host], true, false),
             ("https://git.example:8443/x", vec![port], true, true),
+            ("https://o.example:8443/x", vec![("2001:db8::7", "a")], true, false),
             ("https://git.example:8443/x", vec![host, port], true, false),
             ("https://git.example:8443/x", vec![host, same], true, true),
             ("https://git.example:8443/x", vec![port, any], true, false),

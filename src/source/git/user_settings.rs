@@ -59,7 +59,6 @@ impl Workspace {
                 .hint("if `git` is a script, make it pass on all output unchanged")
                 .into());
         }
-        settings.refuse_login_of_origin(source.address())?;
         Ok(settings)
     }
 }
@@ -108,15 +107,20 @@ impl UserSettings {
             .into())
     }
 
-    /// Fails if git would prefer an address with a login to our `own`, and pass it on as an argument.
-    fn refuse_login_of_origin(&self, own: &str) -> Result<(), ModuleFetchError> {
-        let mut origins = self.entries().filter(|(key, _)| *key == "remote.origin.url");
-        if !origins.any(|(_, url)| url != own && is_web(url) && url.contains('@')) {
+    /// Fails if git would prefer the URL of a remote to `address`. It would fetch another repository, or pass a login on as an
+    /// argument.
+    pub(super) fn refuse_other_remotes(&self, address: &str) -> Result<(), ModuleFetchError> {
+        let count = |name: &str| {
+            let key = format!("remote.{name}.url");
+            self.entries().filter(|it| it.0 == key).count()
+        };
+        // Two are ours, see `Workspace::settings`.
+        if count("origin") <= 2 && count(address) == 0 {
             return Ok(());
         }
         let error =
-            "git would show the login in your global setting `remote.origin.url` to other users";
-        let hint = "remove it with `git config --global --unset-all remote.origin.url`";
+            "a global git setting `remote.NAME.url` would replace the address of the repository";
+        let hint = "remove it, e.g. with `git config --global --unset-all remote.origin.url`";
         Err(ExitCode::Local.error(error).hint(hint).into())
     }
 
@@ -263,16 +267,11 @@ mod tests {
     }
 
     #[test]
-    fn global_origin_with_a_login_is_refused() {
-        for (url, is_refused) in
-            [("https://u:p@h/a", true), ("https://h/@a", false), ("git@h:a", false)]
-        {
-            let settings = UserSettings(format!("file:config\0remote.origin.url\n{url}\0"));
-            assert_eq!(
-                settings.refuse_login_of_origin("https://h/@a").is_err(),
-                is_refused,
-                "{url}"
-            );
+    fn remote_in_place_of_the_address_is_refused() {
+        let ours = "remote.origin.url\nhttps://h/a\0".repeat(2);
+        for (name, is_refused) in [("origin", true), ("https://h/a", true), ("upstream", false)] {
+            let settings = UserSettings(format!("remote.{name}.url\nhttps://h/a\0{ours}"));
+            assert_eq!(settings.refuse_other_remotes("https://h/a").is_err(), is_refused, "{name}");
         }
     }
 
