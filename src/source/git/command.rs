@@ -92,7 +92,9 @@ const LOCAL_VARIABLES: [&str; 15] = [
 /// These variables pass the login to our credential helper.
 const USER: &str = "PROVENDER_GIT_USER";
 const PASSWORD: &str = "PROVENDER_GIT_PASSWORD";
-const HELPER: &str = r#"!f() { test "$1" = get && printf 'username=%s\npassword=%s\n' "$PROVENDER_GIT_USER" "$PROVENDER_GIT_PASSWORD"; }; f"#;
+/// The directory by which it remembers that the server has rejected the login. Git-lfs would try it without end.
+const REJECTED: &str = "PROVENDER_GIT_REJECTED";
+const HELPER: &str = r#"!f() { case $1 in erase) mkdir -p "$PROVENDER_GIT_REJECTED";; get) test -e "$PROVENDER_GIT_REJECTED" || printf 'username=%s\npassword=%s\n' "$PROVENDER_GIT_USER" "$PROVENDER_GIT_PASSWORD";; esac; }; f"#;
 /// Variables with credentials that git would send to any host.
 const LOGIN_VARIABLES: [&str; 4] = ["GIT_ASKPASS", "SSH_ASKPASS", "GIT_SSL_CERT", "GIT_SSL_KEY"];
 /// Variables with the user's git settings. They are removed for [`GitAccess::Guest`].
@@ -311,6 +313,9 @@ impl GitProgram {
                 let login = [(USER, &*login.user), (PASSWORD, password.expose())];
                 let login = login.map(|(name, value)| (name, value.into()));
                 access.environment.extend(login);
+                let rejected = dir.join("rejected");
+                disk::remove_dir_all(&rejected)?;
+                access.environment.push((REJECTED, rejected.as_os_str().into()));
             }
         }
         match source.git_access {
@@ -524,7 +529,7 @@ impl Workspace {
         let words = words.unwrap_or_else(|| status.to_string());
         if words.contains(BEYOND_FENCE) {
             let error = format!("stopped `git {step}`: the server sent it to another address");
-            let hint = "an honest server does not do that; also check that your global git settings have no `remote.origin.url`";
+            let hint = "an honest server does not do that; report it to its owner";
             return Err(ExitCode::Verification.error(error).hint(hint).into());
         }
         Err(ModuleFetchError::Git { step, words })
@@ -671,6 +676,19 @@ fn subcommand(command: &Command) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[cfg(unix)]
+    #[test]
+    fn rejected_login_is_not_offered_again() {
+        let root = tempfile::tempdir().unwrap();
+        let answers = ["get", "store", "get", "erase", "get"].map(|action| {
+            let mut helper = std::process::Command::new("sh");
+            helper.args(["-c", &format!("{} {action}", &HELPER[1..])]);
+            helper.env(PASSWORD, "hunter2").env(REJECTED, root.path().join("rejected"));
+            helper.output().unwrap().stdout.ends_with(b"password=hunter2\n")
+        });
+        assert_eq!(answers, [true, false, true, false, false]);
+    }
 
     #[tokio::test]
     async fn a_server_that_sends_without_end_is_given_up_while_it_sends() {
