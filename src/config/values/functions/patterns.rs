@@ -44,17 +44,19 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ("regex", 2..=2, |it| {
         let (pattern, text) = (it.text(0)?, it.text(1)?);
         let pattern = compiled(it, &pattern, &text)?;
+        let names = group_names(&pattern)?;
         let found = pattern.captures(&text);
         let found = found.ok_or_else(|| ValueProblem::invalid("the pattern does not match"))?;
-        result(&pattern, &found)
+        Ok(result(&names, &found))
     }),
     ("regexall", 2..=2, |it| {
         let (pattern, text) = (it.text(0)?, it.text(1)?);
         let pattern = compiled(it, &pattern, &text)?;
+        let names = group_names(&pattern)?;
         let mut all = Vec::new();
         for found in pattern.captures_iter(&text) {
             it.budget.charge(cost_of_match(&text, found.len()))?;
-            all.push(result(&pattern, &found)?);
+            all.push(result(&names, &found));
         }
         Ok(Value::sequence(Sequence::List, all))
     }),
@@ -106,24 +108,26 @@ fn compiled(arguments: &Arguments<'_>, pattern: &str, text: &str) -> Result<Rege
     pattern.map_err(|_| ValueProblem::ToolOnly("this pattern"))
 }
 
-/// The whole match, or its groups if there are any, by name if they are named.
-fn result(pattern: &Regex, found: &Captures<'_>) -> Outcome {
+/// The names of all groups, or none. The tools refuse a mix even if nothing matches.
+fn group_names(pattern: &Regex) -> Result<Vec<&str>, ValueProblem> {
+    let names: Vec<&str> = pattern.capture_names().flatten().collect();
+    if !names.is_empty() && names.len() + 1 != pattern.captures_len() {
+        return Err(ValueProblem::invalid("only some groups of the pattern have names"));
+    }
+    Ok(names)
+}
+
+/// The whole match, or its groups if there are any, by name if they have `names`.
+fn result(names: &[&str], found: &Captures<'_>) -> Value {
     let text = |at: usize| {
         let group = found.get(at);
         group.map_or(Value::NullOf(Type::Text), |it| it.as_str().into())
     };
-    let names: Vec<Option<&str>> = pattern.capture_names().skip(1).collect();
-    if names.is_empty() {
-        return Ok(text(0));
+    match (names, found.len()) {
+        (_, 1) => text(0),
+        ([], count) => Value::tuple((1..count).map(text)),
+        _ => Value::object(names.iter().zip(1..).map(|(name, at)| ((*name).into(), text(at)))),
     }
-    if names.iter().all(Option::is_none) {
-        return Ok(Value::tuple((1..=names.len()).map(text)));
-    }
-    let members: Option<Vec<&str>> = names.into_iter().collect();
-    let members = members
-        .ok_or_else(|| ValueProblem::invalid("only some groups of the pattern have names"))?;
-    let members = members.into_iter().enumerate();
-    Ok(Value::object(members.map(|(at, name)| (name.into(), text(at + 1)))))
 }
 
 #[cfg(test)]
