@@ -65,7 +65,8 @@ impl Browser {
     /// system's launcher. Returns `None` over SSH or without a display.
     pub fn find(environment: &Environment) -> Option<Self> {
         if let Some(chosen) = environment.non_empty(environment::BROWSER) {
-            let mut words = chosen.split_whitespace().map(str::to_owned);
+            // `%s` stands for the page, which is added last.
+            let mut words = chosen.split_whitespace().filter(|it| *it != "%s").map(str::to_owned);
             let program = PathBuf::from(words.next()?);
             let is_in_terminal = IN_TERMINAL.iter().any(|name| program.ends_with(name));
             return (!is_in_terminal).then(|| Self { program, args: words.collect() });
@@ -201,7 +202,7 @@ mod tests {
 
     #[test]
     fn chosen_browser_keeps_its_arguments() {
-        let browser = Browser::find(&environment(&[("BROWSER", "firefox --private-window")]));
+        let browser = Browser::find(&environment(&[("BROWSER", "firefox --private-window %s")]));
         assert_eq!(browser, Some(Browser::of("firefox", &["--private-window"])));
     }
 
