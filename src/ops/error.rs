@@ -240,6 +240,14 @@ pub enum OpError {
     Store(#[from] StoreError),
 }
 
+/// Where the known keys of a provider come from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum KnownFrom {
+    /// Only the mirror's own records name them.
+    MirrorAlone,
+    Elsewhere,
+}
+
 #[derive(Debug, thiserror::Error)]
 pub enum PackageFailure {
     #[error(transparent)]
@@ -268,8 +276,7 @@ pub enum PackageFailure {
         got: String,
         /// Fingerprints of the provider's known keys.
         known: Vec<String>,
-        /// Whether only the mirror's own records name these.
-        is_only_recorded: bool,
+        known_from: KnownFrom,
     },
     /// Revoked keys are refused even if the registry still lists them.
     #[error("the package is signed by key `{fingerprint}`, which was revoked")]
@@ -633,10 +640,13 @@ impl Failure for PackageFailure {
             Self::DirectoryHash(source) => source.advice(),
             Self::Unpacked(source) => source.advice(),
             Self::Unsigned(demand) => ExitCode::Verification.hint(demand.hint()),
-            Self::ChangedKey { is_only_recorded, .. } => {
+            Self::ChangedKey { known_from, .. } => {
                 let doubt = "this machine knows that key only from the mirror, so either key can be forged; pass the publisher's keys with `--keys FILE`";
                 let accept = "if the publisher changed keys, confirm the new key through a channel other than this registry, then run the command again with `--accept-new-keys`";
-                ExitCode::Verification.hints(is_only_recorded.then_some(doubt).into_iter().chain([accept]))
+                match known_from {
+                    KnownFrom::MirrorAlone => ExitCode::Verification.hints([doubt, accept]),
+                    KnownFrom::Elsewhere => ExitCode::Verification.hint(accept),
+                }
             }
             Self::RevokedKey { .. } => ExitCode::Verification
                 .hint("do not use this release; ask the publisher to sign it again, or choose another version"),

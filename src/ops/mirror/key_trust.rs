@@ -40,6 +40,7 @@ use crate::address::ProviderAddr;
 use crate::document::{KnownSigners, PackageId};
 use crate::http::Memo;
 use crate::ops::blocking::on_blocking_pool;
+use crate::ops::error::KnownFrom;
 use crate::ops::mirror::run::registry_sums;
 use crate::ops::packages::seen_signers::{add, add_first, today};
 use crate::ops::{PackageFailure, Reporter, SignatureDemand};
@@ -278,13 +279,14 @@ async fn judge(
         return Ok(());
     }
     let is_only_recorded = !known.is_empty() && !proofs.has_known_signers();
+    let known_from = if is_only_recorded { KnownFrom::MirrorAlone } else { KnownFrom::Elsewhere };
     let (proofs, is_of_registry) = (Arc::clone(proofs), registry_sums(meta).is_some());
     let may_be_first = move || is_of_registry || !proofs.is_published_unsigned();
     if known.is_empty() && on_blocking_pool(may_be_first).await {
         return Ok(());
     }
     let known = known.iter().cloned().collect();
-    Err(PackageFailure::ChangedKey { got: signer.clone(), known, is_only_recorded })
+    Err(PackageFailure::ChangedKey { got: signer.clone(), known, known_from })
 }
 
 /// Rejects an unsigned package if it needs a signature and the mirror does not already prove it.
