@@ -50,7 +50,7 @@ fn a_registrys_package_that_was_replaced_is_refused_and_the_rest_is_mirrored() {
     let base = format!("`{HOST}/acme/base/any`");
     for told in [
         format!(
-            "error: cannot mirror module `app.base` from {base} 1.1.0 (main.tf:1 in module `app`)"
+            "error: cannot mirror module `app.base` from {base} 1.1.0 (<package>/main.tf:1 in module `app`)"
         ),
         format!("{base} 1.1.0 {CHANGED}its files have the hash `h1:"),
         "; it is archive `sha256:".to_owned(),

@@ -205,7 +205,8 @@ impl Follower for Site<'_, '_> {
     }
 
     async fn enter(&mut self, wanted: Wanted, result: Result<Read, ModuleInstallError>) {
-        let Wanted { call, locked, .. } = wanted;
+        let Wanted { mut call, locked, .. } = wanted;
+        call.place.file = self.locker.scratch.shown(&call.place.file);
         match (result, locked) {
             (Ok(Read { dir, package, locked }), _) => {
                 self.tree.walk.place(&call.key, Some(package), dir, locked.version.clone());
@@ -214,7 +215,7 @@ impl Follower for Site<'_, '_> {
             // Without network, a lock entry stays even though its package cannot be checked.
             (Err(error), Some(_)) if error.is_offline() => {
                 self.give_up(&call);
-                self.tell_unread(&call);
+                self.warn_of_unread(&call);
                 self.keep(&call.key);
             }
             (Err(error), _) => {
@@ -281,7 +282,7 @@ impl Site<'_, '_> {
         self.tree.completeness = Completeness::ModulesMissing;
     }
 
-    fn tell_unread(&self, call: &OpenCall) {
+    fn warn_of_unread(&self, call: &OpenCall) {
         let (key, source, place) = (&call.key, call.source.redacted(), &call.place);
         let providers = match self.locker.kinds {
             Kinds::Modules => "",

@@ -122,8 +122,7 @@ impl<'p> Packages<'p> {
     /// Describes the position of a call. Files that were only unpacked for reading are shown by
     /// their path in the package.
     pub(super) fn shown_place(&self, place: &CallPlace) -> String {
-        let file = self.scratch.path_in_package(&place.file).unwrap_or(&place.file);
-        CallPlace { file: file.to_owned(), line: place.line }.to_string()
+        CallPlace { file: self.scratch.shown(&place.file), line: place.line }.to_string()
     }
 
     /// The limits for unpacking.

@@ -1,6 +1,6 @@
 //! A place for packages that are only read.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use tokio::sync::OnceCell;
@@ -39,17 +39,14 @@ impl Scratch {
 
     /// Keeps temporary paths out of the failures of a walk. They are gone when the user reads about them.
     pub(in crate::ops) fn hide_in(&self, walk: &mut ModuleWalk) {
-        let shown = |path: &Path| match self.path_in_package(path) {
-            Some(below) => Path::new("<package>").iter().chain(below).collect(),
-            None => path.to_owned(),
-        };
-        walk.failures.iter_mut().for_each(|failure| failure.rename_paths(shown));
+        walk.failures.iter_mut().for_each(|failure| failure.rename_paths(|path| self.shown(path)));
     }
 
-    /// The path of `file` in its package, if the file is here.
-    pub(in crate::ops) fn path_in_package<'f>(&self, file: &'f Path) -> Option<&'f Path> {
-        let below = file.strip_prefix(self.dir.get()?.path()).ok()?;
-        let package = below.components().next()?;
-        below.strip_prefix(package).ok()
+    /// The path for messages: `<package>/…` for what is here.
+    pub(in crate::ops) fn shown(&self, path: &Path) -> PathBuf {
+        match self.dir.get().and_then(|dir| path.strip_prefix(dir.path()).ok()) {
+            Some(below) => Path::new("<package>").iter().chain(below.iter().skip(1)).collect(),
+            None => path.to_owned(),
+        }
     }
 }
