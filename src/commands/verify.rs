@@ -278,7 +278,7 @@ impl VerifyArgs {
             vendor_dirs: context.vendor_dirs(),
         };
         let cache = context.cache_to_read();
-        Ok(verify_installed(&request, cache.as_ref()).await)
+        Ok(verify_installed(&request, cache.as_ref(), &context.reporter()).await)
     }
 
     async fn locks(

@@ -565,6 +565,17 @@ fn verify_compares_local_calls_without_a_module_lock() {
 }
 
 #[test]
+fn verify_reports_that_it_skips_modules_without_a_lock() {
+    let scene = scene();
+    scene.cx.write("main.tf", far());
+    scene.install([]).expect_code(0);
+    let skips = || scene.cx.run(["verify"]).stderr.contains("skipped modules");
+    assert!(skips());
+    lock(&scene, &[]).expect_code(0);
+    assert!(!skips());
+}
+
+#[test]
 fn mistakes_in_a_package_are_shown_without_its_temporary_path() {
     for (text, shown) in [
         ("module \"a\" { source = \"./gone\" }", "no directory `<package>/gone`"),

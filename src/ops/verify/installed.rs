@@ -21,7 +21,7 @@ use crate::ops::results::verification::{Known, LookedAt};
 use crate::ops::verify::lock_file::{LockUnderTest, comparable, listed};
 use crate::ops::verify::modules::verify_modules;
 use crate::ops::{
-    Finding, FindingKind, LockSite, OpError, Subject, Verification, requires_providers,
+    Finding, FindingKind, LockSite, OpError, Reporter, Subject, Verification, requires_providers,
 };
 use crate::package::{DirectoryHashError, KnownContents, h1_of_directory, is_plugin_name};
 use crate::store::{InstallStore, KnownFiles, MirrorInventory, PackageCache};
@@ -49,7 +49,9 @@ pub struct InstalledRoot {
 pub async fn verify_installed(
     request: &VerifyInstalledRequest,
     cache: Option<&PackageCache>,
+    reporter: &dyn Reporter,
 ) -> Verification {
+    let mut has_unchecked = false;
     let (mut findings, mut failures) = (Vec::new(), Vec::new());
     let (mut checks, mut modules) = (Vec::new(), Vec::new());
     for root in &request.roots {
@@ -58,6 +60,7 @@ pub async fn verify_installed(
         findings.extend(verified.findings);
         failures.extend(verified.failures);
         modules.extend(verified.outcomes);
+        has_unchecked |= verified.has_unchecked;
         let has_module_lock = || root.module.dir.join(MODULE_LOCK_NAME).exists();
         if !root.lock.path.exists()
             && has_module_lock()
@@ -73,6 +76,9 @@ pub async fn verify_installed(
             }
             Err(error) => failures.push(error.in_root("verify", root.lock.name.as_deref())),
         }
+    }
+    if has_unchecked {
+        reporter.note("skipped modules without a module lock; `provender lock` writes one");
     }
     let looked_at: Vec<_> = checks.iter().map(Check::looked_at).collect();
     let cache = cache.cloned();

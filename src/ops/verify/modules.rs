@@ -38,6 +38,8 @@ pub(in crate::ops) struct VerifiedModules {
     pub(in crate::ops) outcomes: Vec<ModuleOutcome>,
     pub(in crate::ops) findings: Vec<Finding>,
     pub(in crate::ops) failures: Vec<OpError>,
+    /// Whether downloaded modules are installed that no module lock covers.
+    pub(in crate::ops) has_unchecked: bool,
 }
 
 /// Compares the module lock of `root` with what is installed. `name` is the root module's name in
@@ -49,8 +51,8 @@ pub(in crate::ops) async fn verify_modules(
 ) -> VerifiedModules {
     let mut verified = VerifiedModules::default();
     match read_module_lock(root) {
-        Ok(None) => match misplaced_local_calls(root) {
-            Ok(findings) => verified.findings = findings,
+        Ok(None) => match verify_local_calls(root) {
+            Ok(local) => verified = local,
             Err(error) => verified.failures.push(error),
         },
         Ok(Some(lock)) => {
@@ -68,17 +70,18 @@ pub(in crate::ops) async fn verify_modules(
 }
 
 /// Checks the local calls of a root module without a module lock.
-fn misplaced_local_calls(root: &RootModule) -> Result<Vec<Finding>, OpError> {
+fn verify_local_calls(root: &RootModule) -> Result<VerifiedModules, OpError> {
     let place = ModulesPlace::of(root);
     let manifest = place.read(root.tool)?;
     if manifest.records.is_empty() {
-        return Ok(Vec::new());
+        return Ok(VerifiedModules::default());
     }
     let installed =
         Installed { root, lock: &ModuleLock::default(), manifest: &manifest, place: &place };
     let mut walk = start_walk(root)?;
-    walk.run(|_| None);
-    Ok(walk.modules.iter().filter_map(|(key, it)| installed.local(key, it)).collect())
+    let has_unchecked = walk.advance().iter().any(|call| manifest.records.contains_key(&call.key));
+    let findings = walk.modules.iter().filter_map(|(key, it)| installed.local(key, it)).collect();
+    Ok(VerifiedModules { findings, has_unchecked, ..VerifiedModules::default() })
 }
 
 impl VerifiedModules {
@@ -129,6 +132,7 @@ impl VerifiedModules {
             findings: self.findings.into_iter().map(finding).collect(),
             outcomes: self.outcomes.into_iter().map(outcome).collect(),
             failures: self.failures.into_iter().map(failure).collect(),
+            ..self
         }
     }
 }
