@@ -87,6 +87,27 @@ fn location_has_one_spelling() {
 }
 
 #[test]
+fn invalid_document_on_a_disk_is_blamed_on_the_disk() {
+    for name in ["evidence.json", "../withheld/1.0.0.json"] {
+        let scene = far_side_with_module();
+        let path = only(&scene.cx.work().join("disk"), "evidence.json").with_file_name(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, "{").unwrap();
+        let outcome = bring(&scene, &[]).expect_code(10);
+        assert!(outcome.stderr.contains("and copy it again"), "{outcome}");
+    }
+}
+
+#[test]
+fn first_copy_asks_for_the_address_of_the_mirror() {
+    let scene = far_side_with_module();
+    let asks = || bring(&scene, &[]).expect_code(0).stderr.contains("with `--served-at URL`");
+    assert!(!asks());
+    fs::remove_dir_all(scene.cx.work().join("far")).unwrap();
+    assert!(asks());
+}
+
+#[test]
 fn what_is_skipped_on_a_disk_is_named() {
     let scene = far_side_with_module();
     assert!(!bring(&scene, &[]).expect_code(0).stderr.contains("skipped"));
@@ -259,6 +280,21 @@ fn new_tag_does_not_take_the_place_of_a_short_commit_or_a_branch() {
     scene.run(["mirror", "--to", "disk", "--root", "other"]).expect_code(0);
     assert!(refs("disk").contains("refs/tags/origin/dev\n"));
     is_kept("far", bring(&scene, &[]).expect_code(0));
+}
+
+#[test]
+fn ref_that_clients_would_not_get_is_not_mirrored() {
+    let scene = mirror_modules::scene();
+    let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+    for name in ["refs/heads/refs/tags/w", "refs/tags/refs/heads/x", "refs/heads/v1"] {
+        git(&scene.cx.path("vpc"), &["update-ref", name, "HEAD"]);
+    }
+    git(&scene.cx.path("vpc"), &["update-ref", "refs/tags/v1", "HEAD"]);
+    for (name, code) in [("refs/tags/w", 10), ("refs/heads/x", 10), ("origin/v1", 10), ("v1", 0)] {
+        scene.cx.write("root/main.tf", call("vpc", &format!("{source}?ref={name}")));
+        let outcome = scene.run(["mirror", "--to", "disk", "--root", "root"]).expect_code(code);
+        assert_eq!(outcome.stderr.contains("a mirror cannot serve"), code != 0, "{outcome}");
+    }
 }
 
 #[test]

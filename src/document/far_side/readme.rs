@@ -77,7 +77,7 @@ fn serving(far: &FarSide) -> String {
         return text + "\n";
     }
     text.extend([format!(
-        "1. Serve this directory at `{url}`. For nginx, include `client/nginx.conf` in its `http` block, and reload nginx after each update.\n   The file expects this directory at `/srv/mirror`, and the certificate in `/etc/nginx/mirror.pem` and `mirror.key`; links work. Do not edit it, because `provender mirror` writes it anew.\n"
+        "1. Serve this directory at `{url}`. For nginx, include `client/nginx.conf` in its `http` block, and reload nginx after each update.\n   The file expects this directory at `/srv/mirror`, and the certificate in `/etc/nginx/mirror.pem` and `mirror.key`. For other paths, use links or edit a copy, because `provender mirror` writes the file anew.\n"
     )]);
     if !far.registries.is_empty() {
         text += "   Any other web server works too if it sends the header `X-Terraform-Get: ./module.zip` with every file named `download`. Terraform needs this header to find the archive of a module.\n";

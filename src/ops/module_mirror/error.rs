@@ -44,6 +44,9 @@ pub enum ModuleMirrorError {
     /// From a disk.
     #[error("the disk's evidence about it {problem}")]
     Impossible { problem: &'static str },
+    /// A document on a disk.
+    #[error(transparent)]
+    Unreadable(StoreError),
     /// From a disk.
     #[error("the mirror has no modules of this kind from `{host}` yet")]
     NewHost { host: String },
@@ -59,6 +62,15 @@ pub enum ModuleMirrorError {
 }
 
 impl ModuleMirrorError {
+    /// An error from reading a disk, whose documents this run cannot recreate.
+    pub(super) fn of_disk(error: StoreError) -> Self {
+        if matches!(error, StoreError::Document { .. }) {
+            Self::Unreadable(error)
+        } else {
+            error.into()
+        }
+    }
+
     /// How the package differs from the locked one, if that is the problem.
     pub(super) fn mismatch(&self) -> Option<&ModuleMismatch> {
         let Self::Get(source) = self else {
@@ -98,7 +110,7 @@ impl Failure for ModuleMirrorError {
             Self::Place(_) => ExitCode::Local.into(),
             Self::Taken { .. } => ExitCode::Local
                 .hint("a plain web server cannot tell the two apart; mirror one of them into another directory"),
-            Self::Impossible { .. } => ExitCode::Verification
+            Self::Impossible { .. } | Self::Unreadable(_) => ExitCode::Verification
                 .hint("check the mirror that the disk comes from with `provender verify --mirror DIR`, and copy it again"),
             Self::OtherRefs { place, .. } => ExitCode::Verification.hint(format!(
                 "find out which is right; to take what the disk has, delete `{}` first, and add `--allow-host` if it is the only repository of its host",

@@ -103,8 +103,19 @@ struct NextFarSide {
     changed: Vec<(PathBuf, String)>,
     /// The README, if somebody else wrote it.
     foreign: Option<PathBuf>,
-    /// Whether the mirror has named its address itself.
-    is_kept: bool,
+    address: Address,
+}
+
+/// Where the address in the settings comes from.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+enum Address {
+    /// The user has named it, or was already asked to.
+    #[default]
+    Settled,
+    /// The mirror has named it itself.
+    Kept,
+    /// These are the first settings, and they have a placeholder.
+    Missing,
 }
 
 fn next_far_side(
@@ -126,7 +137,11 @@ fn next_far_side(
         return Ok(None);
     }
     let known = if settings.is_none() { known_settings(store)? } else { None };
-    let is_kept = known.as_ref().is_some_and(|known| !known.is_placeholder());
+    let address = match (&settings, &known) {
+        (None, None) => Address::Missing,
+        (None, Some(known)) if !known.is_placeholder() => Address::Kept,
+        _ => Address::Settled,
+    };
     let mut far = far_side(store, &inventory, settings.or(known).unwrap_or_default())?;
     let conflicting = far.take_conflicting_servers();
     let mut changed = changed_files(tree, &far)?;
@@ -141,7 +156,7 @@ fn next_far_side(
         conflicting,
         changed,
         foreign,
-        is_kept,
+        address,
     }))
 }
 
@@ -221,12 +236,15 @@ impl NextFarSide {
                 server.name()
             ));
         }
-        if let Some(server) = self.server.as_ref().filter(|_| self.is_kept)
+        if let Some(server) = self.server.as_ref().filter(|_| self.address == Address::Kept)
             && self.changed.iter().any(|(path, _)| path.starts_with(CLIENT_DIR))
         {
             reporter.note(&format!(
                 "updated the settings in `client`, which point to {server}; `--served-at` changes that address",
             ));
+        }
+        if self.address == Address::Missing {
+            reporter.note("to serve the modules, set the mirror's address with `--served-at URL`");
         }
         if let Some(readme) = &self.foreign {
             reporter.note(&format!(

@@ -144,7 +144,11 @@ impl Import<'_> {
     ) -> (DeniedModules, Vec<OpError>) {
         let mut denied = match found {
             Ok(denied) => denied,
-            Err(error) => return (DeniedModules::new(), vec![error.into()]),
+            Err(error) => {
+                let label = "the modules on the disk".to_owned();
+                let source = Box::new(ModuleMirrorError::of_disk(error));
+                return (DeniedModules::new(), vec![OpError::ModuleMirror { label, source }]);
+            }
         };
         self.note_denied(inventory, &mut denied);
         let mut failures = Vec::new();
@@ -455,15 +459,15 @@ impl Import<'_> {
     }
 
     /// The disk's evidence in the directory of a module's version or of a repository.
-    async fn evidence_in(&self, dir: &Path) -> Result<ModuleEvidence, StoreError> {
+    async fn evidence_in(&self, dir: &Path) -> Result<ModuleEvidence, ModuleMirrorError> {
         let (from, dir) = (self.from.clone(), dir.to_owned());
-        on_blocking_pool(move || from.evidence_in(&dir)).await
+        on_blocking_pool(move || from.evidence_in(&dir)).await.map_err(ModuleMirrorError::of_disk)
     }
 
     /// The disk's evidence of an archive or a redirection.
-    async fn evidence_of(&self, file: &Path) -> Result<ModuleEvidence, StoreError> {
+    async fn evidence_of(&self, file: &Path) -> Result<ModuleEvidence, ModuleMirrorError> {
         let (from, file) = (self.from.clone(), file.to_owned());
-        on_blocking_pool(move || from.evidence_of(&file)).await
+        on_blocking_pool(move || from.evidence_of(&file)).await.map_err(ModuleMirrorError::of_disk)
     }
 }
 
