@@ -183,7 +183,7 @@ impl Failure for HttpError {
 /// The hint on how to allow requests to a host that others have chosen.
 pub fn allow_hint(place: &str) -> String {
     format!(
-        "to allow it, use `--allow-host {place}`; with `mirror`, this publishes what is downloaded there"
+        "if you trust it, pass `--allow-host {place}`; all users of a mirror can read what `mirror` downloads there"
     )
 }
 

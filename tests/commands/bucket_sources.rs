@@ -237,7 +237,7 @@ fn private_package_is_not_published_for_a_registry_unless_its_server_is_allowed(
     let web = call("own", &bucket.server.url("/open.zip"));
     scene.cx.write("root/main.tf", web + &call("evil", &module));
     let refused = scene.mirror(["--root", "root"]);
-    assert!(refused.stderr.contains("sent only to addresses that you specified"), "{refused}");
+    assert!(refused.stderr.contains("requires credentials, but only a registry"), "{refused}");
     assert_eq!(signers(&bucket.server), [""]);
 }
 

@@ -150,7 +150,7 @@ fn where_all_that_fits_is_too_new_the_error_says_when_it_may_be_used() {
 --- stderr
 error: {HELD}
 
-hint: to use it now, add `allow \"{NET}@2.0.0\" {{}}` to `provender.hcl`, or pass `--min-age 0d`
+hint: to use it now, add `allow \"{NET}@2.0.0\" {{}}` to the project file, or pass `--min-age 0d`
 "
         ),
     );

@@ -238,7 +238,7 @@ fn a_mirror_cannot_have_private_packages_put_into_it() {
     scene.cx.env("TF_TOKEN_registry_example_test", "hunter2");
     let fix = ["verify", "--mirror", "mirror", "--fix", "--no-cache"];
     let outcome = scene.cx.run(fix).expect_code(4);
-    let hint = format!("to allow it, use `--allow-host {HOST}`");
+    let hint = format!("if you trust it, pass `--allow-host {HOST}`");
     assert!(outcome.stderr.contains(&hint), "{outcome}");
     assert_eq!(archives(&scene), [""; 0]);
     let allowed = ["--allow-host", HOST];

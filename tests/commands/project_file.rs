@@ -253,7 +253,7 @@ fn a_locked_version_that_is_denied_is_an_error_until_it_is_allowed_again() {
 error: `registry.example.test/acme/net` 2.1.0 is denied: deletes buckets ([TEMP]/place/provender.hcl)
 
 hint: run `provender lock --upgrade` to select another version if the lock file has this one
-hint: to use it all the same, add `allow \"registry.example.test/acme/net@2.1.0\" {}` to the end of `provender.hcl`
+hint: to use it anyway, add `allow \"registry.example.test/acme/net@2.1.0\" {}` to the end of the project file
 ",
     );
     for arguments in [

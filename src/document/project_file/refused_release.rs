@@ -6,7 +6,7 @@ use std::fmt;
 use jiff::Timestamp;
 use jiff::tz::Offset;
 
-use super::{AgeScope, PROJECT_FILE_NAME};
+use super::AgeScope;
 use crate::failure::{Advice, ExitCode, Failure};
 
 /// A release that must not be chosen.
@@ -96,13 +96,13 @@ impl Failure for RefusedRelease {
             Refusal::Denied { .. } => vec![
                 "run `provender lock --upgrade` to select another version if the lock file has this one"
                     .to_owned(),
-                format!("to use it all the same, add {allow} to the end of `{PROJECT_FILE_NAME}`"),
+                format!("to use it anyway, add {allow} to the end of the project file"),
             ],
             Refusal::TooNew { scope: AgeScope::All, .. } => vec![format!(
-                "to use it now, add {allow} to `{PROJECT_FILE_NAME}`, or pass `--min-age 0d`"
+                "to use it now, add {allow} to the project file, or pass `--min-age 0d`"
             )],
             Refusal::TooNew { scope: AgeScope::SomePackages, .. } | Refusal::After { .. } => {
-                vec![format!("to use it now, add {allow} to `{PROJECT_FILE_NAME}`")]
+                vec![format!("to use it now, add {allow} to the project file")]
             }
         };
         ExitCode::NotFound.hints(needed.into_iter().chain(hints))

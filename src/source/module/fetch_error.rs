@@ -174,7 +174,7 @@ impl ModuleFetchError {
     pub(in crate::source) fn withheld(url: &Url) -> Self {
         let place = place_of(url).unwrap_or_default();
         let error = format!(
-            "`{place}` requires credentials, which are sent only to addresses that you specified"
+            "`{place}` requires credentials, but only a registry, server or downloaded module names it"
         );
         ExitCode::Authentication.error(error).hint(allow_hint(&place)).into()
     }
@@ -255,7 +255,7 @@ impl GitTrouble {
     fn advice(self) -> Advice {
         match self {
             Self::Credentials => ExitCode::Authentication.hint(
-                "check that your git credential helper, `~/.netrc` or `ssh-agent` has a valid login for this server; git cannot prompt for one here",
+                "git has no login for this server, or the server rejected it; check your credential helper, `~/.netrc` or `ssh-agent`, since git cannot prompt here",
             ),
             Self::Trust => ExitCode::Remote
                 .hint("git uses its own CA certificates; set `GIT_SSL_CAINFO` or `http.sslCAInfo`"),
