@@ -99,6 +99,21 @@ fn invalid_document_on_a_disk_is_blamed_on_the_disk() {
 }
 
 #[test]
+fn check_reports_what_it_repairs() {
+    let scene = mirror_modules::scene();
+    let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+    scene.cx.write("root/main.tf", call("vpc", &source));
+    let app = app();
+    let run = ["mirror", "--check", "--to", "disk", "--no-dependencies", &app, "--root", "root"];
+    let repairs = || scene.run(run).expect_code(0).stderr.matches("repaired the files").count();
+    assert_eq!([repairs(), repairs()], [0, 0]);
+    scene.cx.write("disk/git/git.example.test/vpc.git/info/refs", "");
+    let evidence = only(&scene.cx.work().join("disk/modules"), "evidence.json");
+    change(&evidence, |it| it["location"] = "./module.zip//evil".into());
+    assert_eq!([repairs(), repairs()], [2, 0]);
+}
+
+#[test]
 fn first_copy_asks_for_the_address_of_the_mirror() {
     let scene = far_side_with_module();
     let asks = || bring(&scene, &[]).expect_code(0).stderr.contains("with `--served-at URL`");

@@ -238,8 +238,12 @@ impl<'p> Packages<'p> {
             Ok::<_, StoreError>((evidence, is_offered.transpose()? == Some(true)))
         };
         match self.in_store(present).await? {
-            (Some(_), _) if self.asks_again() => {
+            (Some(before), is_offered) if self.asks_again() => {
                 let same = self.fetch_module(addr, version, expected).await?;
+                let after = self.evidence_in(&self.store.version_dir(addr, version)).await?;
+                if !is_offered || after.location != before.location {
+                    self.warn_of_repair(&label(addr, version));
+                }
                 let action = Action::Kept;
                 Ok(Obtained { action, ..same })
             }
@@ -254,6 +258,13 @@ impl<'p> Packages<'p> {
             (None, _) if self.effect == Effect::Preview => Ok(Obtained::planned()),
             (None, _) => self.fetch_module(addr, version, expected).await,
         }
+    }
+
+    /// A repair can hide an attack, so it is reported.
+    pub(super) fn warn_of_repair(&self, label: &str) {
+        self.reporter.warning(&format!(
+            "repaired the files that lead clients to {label}; clients may have received something else"
+        ));
     }
 
     /// Fails unless their source confirms all versions that clients can get in place of `version`.

@@ -309,6 +309,7 @@ impl Packages<'_> {
             (Effect::Write, PresentCheck::Size) => Requests::IfNeeded,
             (Effect::Write, PresentCheck::Bytes) => Requests::Confirming,
         };
+        let was_wrong = self.asks_again() && bare.has_wrong_lists().await?;
         let git = &self.origins.getter.git;
         let update = loop {
             let update = git.update(part, &bare, expected.commit(), requests).await?;
@@ -323,6 +324,9 @@ impl Packages<'_> {
                 Publication::Mixed => requests = requests.max(Requests::Always),
             }
         };
+        if was_wrong {
+            self.warn_of_repair(&format!("`{}`", masked_url(&part.source.url)));
+        }
         for tag in &update.moved_tags {
             self.reporter.warning(&format!(
                 "the tag `{tag}` was moved in `{}`; the mirror keeps the old one",

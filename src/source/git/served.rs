@@ -66,6 +66,14 @@ impl ServedRepository {
         .await
     }
 
+    /// Whether clients of web servers get other names or packs than the repository has.
+    pub async fn has_wrong_lists(&self) -> Result<bool, DiskError> {
+        Ok(match self.refs().await? {
+            Some(refs) => !self.lists(&refs).await,
+            None => false,
+        })
+    }
+
     /// The branches and tags; `None` if there is no list of them.
     pub(super) async fn refs(&self) -> Result<Option<Refs>, DiskError> {
         let served = self.clone();
