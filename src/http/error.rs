@@ -183,7 +183,7 @@ impl Failure for HttpError {
 /// The hint on how to allow requests to a host that others have chosen.
 pub fn allow_hint(place: &str) -> String {
     format!(
-        "if you trust it, pass `--allow-host {place}`; all users of a mirror can read what `mirror` downloads there"
+        "if you trust it, pass `--allow-host {place}` (with `mirror`, all its users can then read what comes from there)"
     )
 }
 

@@ -24,7 +24,7 @@ use url::Url;
 
 use super::disk_evidence::{agreed, check_archive, check_module, check_repository, expect_asked};
 use super::mirror_hosts::MirrorHosts;
-use super::packages::{Packages, expect_same};
+use super::packages::Packages;
 use super::rules::DeniedModules;
 use super::{MirrorModulesRequest, ModuleMirrorError};
 use crate::address::{ModuleAddr, PackagePlace, RemoteModule};
@@ -351,7 +351,7 @@ impl Import<'_> {
         evidence: &ModuleEvidence,
     ) -> Result<TempFile, ModuleMirrorError> {
         let (tree, from) = (Arc::clone(self.from.tree()), from.to_owned());
-        let (place, to) = (tree.place(&from), self.packages.store.tree().staging(to));
+        let to = self.packages.store.tree().staging(to);
         let (scratch, limits) = (self.packages.fresh_dir().await?, self.packages.limits());
         let (file, got) = on_blocking_pool(move || {
             let file = TempFile::create_beside(&to)?;
@@ -362,9 +362,8 @@ impl Import<'_> {
             Ok::<_, ModuleMirrorError>((file, KeptFile { sha256, size }))
         })
         .await?;
-        expect_same(evidence, got, &place)?;
-        if evidence.file.is_some_and(|file| file.size != got.size) {
-            return Err(ModuleMirrorError::Impossible { problem: "has another size" });
+        if evidence.file.is_some_and(|file| file != got) {
+            return Err(ModuleMirrorError::Impossible { problem: "does not match its archive" });
         }
         Ok(file)
     }
