@@ -95,7 +95,12 @@ impl Declarer<'_> {
 
     pub(super) fn import(&mut self, block: &Block) -> Import {
         let provider = self.provider_argument(block);
-        let target = block.content.attribute("to").and_then(|to| target(&to.value));
+        let to = block.content.attribute("to");
+        let target = to.and_then(|to| target(&to.value));
+        // The tools may find a provider in it.
+        if let (Some(to), None) = (to, &target) {
+            self.problem(&to.at, "`to` must be the address of a resource, e.g. `aws_vpc.main`");
+        }
         Import { provider, target, at: block.at.clone() }
     }
 
@@ -118,7 +123,7 @@ impl Declarer<'_> {
     }
 }
 
-/// The target of an import: `TYPE.NAME`, possibly inside modules. Data sources cannot be targets.
+/// The target of an import: `TYPE.NAME`, possibly inside modules and after its kind.
 fn target(value: &Value) -> Option<Target> {
     let parsed = if let Value::Text(text) = value { &constant::reference(text) } else { value };
     let Value::Reference(names) = parsed else {
@@ -132,8 +137,10 @@ fn target(value: &Value) -> Option<Target> {
         place = TargetPlace::ChildModule;
         rest = inner;
     }
-    match rest {
-        [ty, name] => Some(Target { place, ty: ty.clone(), name: name.clone() }),
-        _ => None,
-    }
+    let (ty, name) = match rest {
+        [ty, name] => (ty, name),
+        [kind, ty, name] if matches!(&**kind, "resource" | "data" | "ephemeral") => (ty, name),
+        _ => return None,
+    };
+    Some(Target { place, ty: ty.clone(), name: name.clone() })
 }

@@ -335,6 +335,23 @@ mod tests {
         );
     }
 
+    #[test]
+    fn import_requires_its_provider_or_is_refused() {
+        for (to, tool, expected) in [
+            ("resource.evil_x.a", Tool::Terraform, Some(1)),
+            ("module.m[each.key].evil_x.a", Tool::Terraform, Some(0)),
+            ("module.m.data.evil_x.a", Tool::Tofu, Some(1)),
+            ("ephemeral.evil_x.a[0]", Tool::Tofu, Some(1)),
+            ("\u{feff}evil_x.a", Tool::Tofu, None),
+            ("evil_x\n.a", Tool::Terraform, None),
+            ("later.evil_x.a", Tool::Terraform, None),
+        ] {
+            let text = serde_json::json!({"import": {"to": to}}).to_string();
+            let found = scan(&[("a.tf.json", &text)], tool).ok();
+            assert_eq!(found.map(|it| it.declared.requirements.len()), expected, "{to}");
+        }
+    }
+
     #[cfg(unix)]
     #[test]
     fn links_do_not_make_a_module_of_any_size() {
