@@ -232,6 +232,10 @@ fn a_full_commit_is_never_a_branch_or_tag_of_that_name() {
     // The tools would take the branch or tag.
     let is_refused = |query: &str| install(query).stderr.contains("has more than one meaning");
     assert!(is_refused(&format!("{good}&depth=1")) && is_refused(&format!("v1-0-g{good}")));
+    for object in ["v2:main.tf", "v2^{tree}"] {
+        git(&repository.work, &["tag", "--force", &format!("v3-0-g{good}"), object]);
+        assert!(is_refused(&format!("v3-0-g{good}")), "{object}");
+    }
     git(&repository.work, &["symbolic-ref", "HEAD", &format!("refs/heads/{good}")]);
     assert!([good.as_str(), &good.to_uppercase(), "v1"].into_iter().all(is_refused));
 }

@@ -100,6 +100,10 @@ impl Repository {
         if self.commits_named(names).await?.iter().flatten().any(|it| it != commit) {
             return Err(ambiguous(name));
         }
+        // If a tag with the name is not a commit, `git checkout` takes the name for a branch or a file.
+        if source.commit().is_some() && self.commits_named(&[name]).await? == [None] {
+            return Err(ambiguous(name));
+        }
         // If any other object has a short id too, `git checkout` takes it for a branch or a file.
         if short_id(name).is_some()
             && self.first_ambiguous(&[name]).await?.is_some()
