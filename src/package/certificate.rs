@@ -40,7 +40,7 @@ pub enum Unfit {
     NotBound,
     #[error("has no back signature for its primary key")]
     NoBackSignature,
-    #[error("has a revocation made by another key")]
+    #[error("has a revocation that it has not signed itself")]
     ForeignRevocation,
 }
 
