@@ -2,7 +2,7 @@
 //!
 //! JSON has no blocks. The schema defines which names are blocks and how many levels are labels.
 //! Each level can be an object or a list of objects, and duplicate keys are all kept. `"//"` is a
-//! comment in bodies, but not among labels. `null` is not a block.
+//! comment in bodies, but not among labels. `null` is not a block, except in a list, where it is an empty one.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -127,13 +127,16 @@ impl Reader<'_> {
         json: Json<'f>,
         what: &str,
     ) -> Vec<(Json<'f>, Vec<(String, Json<'f>)>)> {
+        if json.is_null() {
+            return Vec::new();
+        }
         let candidates = json.items().unwrap_or_else(|| vec![json]);
         if !self.has_room(json, candidates.len()) {
             return Vec::new();
         }
         let mut objects = Vec::new();
-        for candidate in candidates.into_iter().filter(|candidate| !candidate.is_null()) {
-            if let Some(members) = candidate.members() {
+        for candidate in candidates {
+            if let Some(members) = candidate.members().or(candidate.is_null().then(Vec::new)) {
                 objects.push((candidate, members));
             } else {
                 let what = escaped(what);

@@ -336,6 +336,16 @@ mod tests {
     }
 
     #[test]
+    fn null_in_a_list_is_an_empty_block() {
+        for (body, blocks) in [("[null]", 1), ("null", 0), ("[]", 0)] {
+            let text = r#"{"provider": {"evil": BODY}, "terraform": {"cloud": BODY}}"#;
+            let found = scan(&[("a.tf.json", &text.replace("BODY", body))], Tool::Tofu).unwrap();
+            assert_eq!(found.declared.requirements.len(), blocks, "{body}");
+            assert_eq!(found.declared.state.iter().count(), blocks, "{body}");
+        }
+    }
+
+    #[test]
     fn import_requires_its_provider_or_is_refused() {
         for (to, tool, expected) in [
             ("resource.evil_x.a", Tool::Terraform, Some(1)),
