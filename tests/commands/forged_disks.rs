@@ -750,6 +750,15 @@ fn impossible_evidence_does_not_keep_the_package_away() {
 }
 
 #[test]
+fn denial_of_another_spelling_does_not_keep_a_module_out_of_copies() {
+    let scene = far_side_with_module();
+    deny(&scene, &format!("disk/modules/{}", app()), &["1.0.0+b"]);
+    fs::remove_dir_all(scene.cx.work().join("far")).unwrap();
+    bring(&scene, &[]).expect_code(0);
+    assert!(scene.cx.read(&format!("far/modules/{}/versions", app())).contains("1.0.0"));
+}
+
+#[test]
 fn module_without_a_digest_is_not_taken() {
     let scene = mirror_modules::scene();
     let usual = ["mirror", "--to", "disk", "--no-dependencies", "--platform", LINUX];

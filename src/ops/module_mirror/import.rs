@@ -71,7 +71,7 @@ pub async fn import_modules(
     let (found, mirror, allowed) = (from.clone(), packages.store.clone(), allowed_hosts.clone());
     let found = on_blocking_pool(move || {
         let inventory = ModuleInventory::of(&found)?;
-        let denied = denied_in(&found, &inventory);
+        let denied = denied_in(&found, &inventory, &mirror);
         Ok::<_, StoreError>((inventory, denied, MirrorHosts::of(&mirror, allowed)?))
     });
     let (inventory, denied, hosts) = match found.await {
@@ -94,13 +94,21 @@ pub async fn import_modules(
     (outcomes, failures)
 }
 
-/// What a mirror denies, so that it is denied here, too.
+/// What a mirror denies, so that it is denied in `to`, too. A denial that hides nothing there is left out if
+/// it would keep out another spelling of the version, which `from` has.
 fn denied_in(
     from: &ModuleMirror,
     inventory: &ModuleInventory,
+    to: &ModuleMirror,
 ) -> Result<DeniedModules, StoreError> {
-    let denied = inventory.withheld.iter().map(|addr| Ok((addr.clone(), from.withheld(addr)?)));
-    denied.collect()
+    let denied = |addr: &ModuleAddr| {
+        let (mut denied, here) = (from.withheld(addr)?, to.versions(addr)?);
+        let there = from.versions(addr)?;
+        let has_twin = |version: &ModuleVersion| there.iter().any(|it| it.is_twin_of(version));
+        denied.retain(|it, _| here.contains(it) || there.contains(it) || !has_twin(it));
+        Ok((addr.clone(), denied))
+    };
+    inventory.withheld.iter().map(denied).collect()
 }
 
 fn outcome(
