@@ -29,8 +29,8 @@ pub(super) fn read(
     let mut requirements = BTreeMap::new();
     for entry in &block.content.attributes {
         match requirement(entry, tool) {
-            Ok((name, requirement)) => {
-                requirements.insert(name, requirement);
+            Ok(requirement) => {
+                requirements.insert(entry.name.clone(), requirement);
             }
             Err(text) => problems.push(Problem::new(&entry.at, text)),
         }
@@ -38,20 +38,19 @@ pub(super) fn read(
     requirements
 }
 
-fn requirement(entry: &Attribute, tool: Tool) -> Result<(String, Requirement), String> {
+fn requirement(entry: &Attribute, tool: Tool) -> Result<Requirement, String> {
     let at = entry.at.clone();
     match &entry.value {
         Value::Object(members) => {
             check_name(&entry.name, tool)?;
             let (source, constraints) = object_form(&entry.name, members, tool)?;
-            Ok((entry.name.clone(), Requirement { source, constraints, at }))
+            Ok(Requirement { source, constraints, at })
         }
         scalar @ (Value::Text(_) | Value::Number(_) | Value::Bool(_)) => {
-            // Only this form converts the name to lower case.
-            let name = entry.name.to_lowercase();
             let constraints = provider_constraints(scalar)?;
-            let source = implied(&name, tool)?;
-            Ok((name, Requirement { source, constraints, at }))
+            // Only this form allows upper case. `AWS` then requires `hashicorp/aws`, whatever `aws` is.
+            let source = implied(&entry.name.to_lowercase(), tool)?;
+            Ok(Requirement { source, constraints, at })
         }
         Value::Null | Value::List(_) | Value::Reference(_) | Value::Dynamic => {
             let name = escaped(&entry.name);

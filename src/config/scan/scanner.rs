@@ -336,6 +336,17 @@ mod tests {
     }
 
     #[test]
+    fn requirement_in_upper_case_replaces_no_other() {
+        let block = |entries: &str| format!("terraform {{\nrequired_providers {{\n{entries}}}\n}}");
+        let (long, short) = ("net = { source = \"evil/net\" }\n", "NET = \">= 1\"\n");
+        let both = [long, short].concat();
+        for (primary, later) in [(&*both, ""), (long, short), (short, long)] {
+            let files = [("a.tf", &*block(primary)), ("override.tf", &*block(later))];
+            assert_eq!(scan(&files, Tool::Tofu).unwrap().declared.requirements.len(), 2);
+        }
+    }
+
+    #[test]
     fn null_in_a_list_is_an_empty_block() {
         for (body, blocks) in [("[null]", 1), ("null", 0), ("[]", 0)] {
             let text = r#"{"provider": {"evil": BODY}, "terraform": {"cloud": BODY}}"#;
