@@ -357,10 +357,14 @@ impl Refs {
 
     /// Whether the git of clients could prefer this ref to the tag or commit with the same name, or cannot have it
     /// beside `origin/HEAD`. Clients also try full names such as `refs/tags/ID`, which git looks up below `refs/tags/`.
+    /// For `origin/NAME`, it also tries the branch `NAME/HEAD`.
     fn is_hidden(&self, name: &str) -> bool {
         let misleads = |name: &str| pinned_commit(name).is_some() || name.starts_with("refs/");
         match name.strip_prefix(BRANCHES) {
-            Some(branch) => self.has_tag(branch) || misleads(branch) || branch.starts_with("HEAD/"),
+            Some(branch) => {
+                let has_head = branch.starts_with("HEAD/") || branch.ends_with("/HEAD");
+                self.has_tag(branch) || misleads(branch) || has_head
+            }
             None => name.strip_prefix(TAGS).is_some_and(misleads),
         }
     }
@@ -558,7 +562,8 @@ mod tests {
             let (branch, tag) = (format!("{BRANCHES}{id}"), format!("{TAGS}{id}"));
             let of_head = refs(&[("ref:", &format!("{branch}\tHEAD")), (TWO, &branch)]);
             assert_eq!(of_head.head_text(), format!("{TWO}\n"));
-            assert_eq!(of_head.list() + &refs(&[(TWO, &tag)]).list(), "");
+            let others = refs(&[(TWO, &tag), (TWO, &format!("{branch}/HEAD"))]);
+            assert_eq!(of_head.list() + &others.list(), "");
         }
     }
 
