@@ -79,7 +79,10 @@ impl UserSettings {
     /// Whether git may send some credentials to any server that asks.
     pub(super) fn have_login_for_any_host(&self) -> bool {
         self.entries().any(|(key, value)| match for_any_host(key) {
-            Some(("http", name)) => !value.is_empty() && !is_about_connection(name),
+            // A line break can start another header.
+            Some(("http", name)) => {
+                value.contains(['\n', '\r']) || (!value.is_empty() && !is_about_connection(name))
+            }
             // CI jobs often have a line of shell that prints the password.
             Some(("credential", "helper")) => {
                 ["password=", "credential=", "url="].iter().any(|it| value.contains(it))
@@ -286,6 +289,7 @@ mod tests {
             ("http.https://*.*.0.17:443/.extraheader\nx", true),
             ("http.https://*.corp.example/.extraheader\nx", false),
             ("http.nextyear\nx", true),
+            ("http.useragent\nx\nX-Token: y", true),
             ("http.https://git.example/.cookiefile\n~/.cookies", false),
             ("http.extraheader\n", false),
             ("http.sslcainfo\nca.pem", false),
