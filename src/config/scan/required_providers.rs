@@ -12,6 +12,9 @@ use crate::address::{ProviderAddr, ProviderSource, Tool};
 use crate::failure::with_causes;
 use crate::version::{ConstraintsError, VersionConstraints};
 
+/// Each resource copies and compares the address of its provider. No file system could hold a longer one.
+const LONGEST_SOURCE: usize = 1000;
+
 /// An entry of `required_providers`.
 #[derive(Debug, Clone)]
 pub(super) struct Requirement {
@@ -100,6 +103,11 @@ fn provider_source(name: &str, value: &Value, tool: Tool) -> Result<ProviderSour
     let Value::Text(text) = value else {
         return Err(format!("the provider source of `{name}` must be a constant string"));
     };
+    if text.len() > LONGEST_SOURCE {
+        return Err(format!(
+            "the provider source of `{name}` has more than {LONGEST_SOURCE} bytes"
+        ));
+    }
     match ProviderSource::parse(text, tool) {
         Ok(ProviderSource::Legacy(address)) => Err(format!(
             "the provider source of `{name}` is the legacy address `{address}`, which cannot be installed"

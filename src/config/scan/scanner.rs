@@ -347,6 +347,14 @@ mod tests {
     }
 
     #[test]
+    fn long_provider_source_is_refused() {
+        let source = format!("a/{}", "b".repeat(1000));
+        let text =
+            serde_json::json!({"terraform": {"required_providers": {"b": {"source": source}}}});
+        assert!(problems(&[("a.tf.json", &text.to_string())])[0].contains("more than 1000 bytes"));
+    }
+
+    #[test]
     fn null_in_a_list_is_an_empty_block() {
         for (body, blocks) in [("[null]", 1), ("null", 0), ("[]", 0)] {
             let text = r#"{"provider": {"evil": BODY}, "terraform": {"cloud": BODY}}"#;
