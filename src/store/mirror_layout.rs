@@ -264,9 +264,19 @@ fn percent_encoded(segments: &[&str]) -> String {
     url.path().trim_start_matches('/').to_owned()
 }
 
-/// Fails if the directory of `version` would have the name of another version's document or note.
-pub(super) fn check_version_name(version: &impl ToString) -> Result<(), StoreError> {
-    let is_document = version.to_string().to_ascii_lowercase().strip_suffix(".json").is_some();
+/// Fails if the directory of `version` would have the name of another version's document or note, or if a
+/// document could not be written later. File names also contain the `others`.
+pub(super) fn check_version_name(
+    version: &impl ToString,
+    others: &[&str],
+) -> Result<(), StoreError> {
+    /// Leaves room for a digest and suffixes in the 255 bytes that file systems allow.
+    const LONGEST: usize = 150;
+    let version = version.to_string();
+    if version.len() + others.concat().len() > LONGEST {
+        return Err(StoreError::LongName);
+    }
+    let is_document = version.to_ascii_lowercase().strip_suffix(".json").is_some();
     if is_document { Err(StoreError::VersionLikeDocument) } else { Ok(()) }
 }
 
@@ -279,6 +289,23 @@ mod tests {
             addr: ProviderAddr::parse_canonical(addr).unwrap(),
             version: version.parse().unwrap(),
             platform: "linux_amd64".parse().unwrap(),
+        }
+    }
+
+    #[test]
+    fn every_file_of_an_accepted_version_has_a_valid_name() {
+        let (layout, digest) = (MirrorLayout::new("m"), "0".repeat(64).parse().unwrap());
+        for (ty, suffix) in (1..250).step_by(7).flat_map(|ty| (1..250).map(move |it| (ty, it))) {
+            let addr = format!("example.com/acme/{}", "t".repeat(ty));
+            let id = id(&addr, &format!("1.0.0-{}", "a".repeat(suffix)));
+            if check_version_name(&id.version, &[id.addr.ty(), "linux_amd64"]).is_ok() {
+                let signature = layout.signature(&id.addr, &id.version);
+                let files = [layout.archive(&id), layout.record(&id, digest), signature];
+                assert!(
+                    files.iter().all(|it| it.file_name().unwrap().len() <= 255),
+                    "{ty} {suffix}"
+                );
+            }
         }
     }
 

@@ -347,7 +347,7 @@ impl MirrorStore {
         (offer, record): (&Offer, &Record),
     ) -> Result<(), StoreError> {
         let id = package.id();
-        check_version_name(&id.version)?;
+        check_version_name(&id.version, &[id.addr.ty(), &id.platform.to_string()])?;
         self.update_records_once(&id.addr)?;
         // Another process may have changed the mirror, and the first comparison was made before the
         // digest was known.

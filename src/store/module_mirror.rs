@@ -157,7 +157,7 @@ impl ModuleMirror {
         archive: TempFile,
         evidence: &ModuleEvidence,
     ) -> Result<(), StoreError> {
-        check_version_name(version)?;
+        check_version_name(version, &[])?;
         let dir = self.version_dir(addr, version);
         let answer = download_answer(evidence).ok_or(StoreError::ModuleLocation)?;
         self.tree.put(archive, &dir.join(ARCHIVE_NAME))?;

@@ -62,6 +62,8 @@ pub enum StoreError {
     UnpackedPage { name: String },
     #[error("the version ends with `.json`, so it would take the name of a document in the mirror")]
     VersionLikeDocument,
+    #[error("the name of the package is too long for the files of a mirror")]
+    LongName,
     #[error(
         "the path of the module in its package is too long, or has characters that a web server cannot serve"
     )]
@@ -94,6 +96,7 @@ impl StoreError {
             | Self::Page(_)
             | Self::UnpackedPage { .. }
             | Self::VersionLikeDocument
+            | Self::LongName
             | Self::ModuleLocation
             | Self::SecondPlace { .. } => false,
         }
@@ -124,7 +127,7 @@ impl Failure for StoreError {
             ),
             Self::UnpackedPage { .. } => ExitCode::Verification
                 .hint("choose a version without upper-case letters, or mirror it to a bucket"),
-            Self::VersionLikeDocument => ExitCode::Verification.hint("choose another version"),
+            Self::VersionLikeDocument | Self::LongName => ExitCode::Verification.hint("choose another version"),
             Self::Page(_) => ExitCode::Verification.hint("report it to the provider's publisher"),
             Self::SecondPlace { path, .. } => {
                 ExitCode::Verification.hint(format!("delete `{}`", path.display()))
