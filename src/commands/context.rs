@@ -624,7 +624,7 @@ fn is_proxy(text: &str) -> bool {
 
 fn file_names(args: &GlobalArgs, environment: &Environment) -> FileNames {
     let variable = environment.non_empty(environment::PROVENDER_TRUST_FILENAMES);
-    if args.trust_filenames || variable.is_some_and(|value| value != "0") {
+    if args.trust_filenames || matches!(variable, Some("1" | "true")) {
         FileNames::Any
     } else {
         FileNames::OfPackage

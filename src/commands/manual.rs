@@ -199,7 +199,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "PROVENDER_MEMORY_LIMIT",
         "The memory in MiB at which a run stops with an error, on Linux. Default 4096. Must be a whole number above 0.",
     ),
-    ("PROVENDER_TRUST_FILENAMES", "Same as `--trust-filenames`, unless empty or `0`."),
+    ("PROVENDER_TRUST_FILENAMES", "If `1` or `true`, same as `--trust-filenames`."),
     (
         "OPENTOFU_ENFORCE_GPG_VALIDATION",
         "If `true`, packages from `registry.opentofu.org` must be signed, too.",

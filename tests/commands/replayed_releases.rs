@@ -45,6 +45,8 @@ fn other_name_of_an_archive_can_be_allowed() {
     scene = replayed("net-2.0.0");
     scene.root([("acme/net", "")]);
     scene.install([]).expect_code(10);
+    scene.cx.env("PROVENDER_TRUST_FILENAMES", "false");
+    scene.install([]).expect_code(10);
     scene.install(["--trust-filenames"]).expect_code(0);
     scene.cx.env("PROVENDER_TRUST_FILENAMES", "1");
     scene.mirror([NET]).expect_code(0);
