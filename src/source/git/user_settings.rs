@@ -139,7 +139,7 @@ impl UserSettings {
         if !logins.any(|login| login.contains(['@', '/', '?', '#'])) {
             return Ok(());
         }
-        let error = "git cannot read the login in your setting `http.proxy`";
+        let error = "git cannot read the login in one of your proxy settings, such as `http.proxy`";
         let hint = "in the login, write `@` as `%40`, `/` as `%2F`, `?` as `%3F` and `#` as `%23`";
         Err(ExitCode::Local.error(error).hint(hint).into())
     }
