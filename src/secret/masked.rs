@@ -20,8 +20,8 @@ const SHOWN_KEYS: [&str; 12] = [
     "path",
 ];
 
-/// The characters that end the host part of a URL.
-const AUTHORITY_ENDS: [char; 4] = ['/', '\\', '?', '#'];
+/// The characters that end the host part of a URL. A backslash does so only for some parsers.
+const AUTHORITY_ENDS: [char; 3] = ['/', '?', '#'];
 
 /// No real login is longer, and no real password has more quotation marks. These limits keep the
 /// run time linear for hostile text.
@@ -347,6 +347,7 @@ mod tests {
             "ci:1234/hunter2",
             "hunter2/hunter2",
             "ci:a\\hunter2",
+            "john.doe:1234\\hunter2",
             "ci:hunter2 hunter2",
             "ci:a`hunter2",
             "ci:a'hunter2",
