@@ -263,6 +263,12 @@ pub(super) fn without_login(address: &str) -> Result<(String, Option<GitLogin>),
         check_host(address)?;
         return Ok((format!("{scheme}://{rest}"), None));
     };
+    if user.contains(['#', '\\']) {
+        // For a URL parser, the host ends there.
+        return Err(refused(
+            "its host is unclear; write `#` in a login as `%23`, and `\\` as `%5C`",
+        ));
+    }
     let (user, password) = match user.split_once(':') {
         Some((user, password)) => (user, Some(password)),
         None => (user, None),
@@ -367,6 +373,14 @@ mod tests {
         assert!(is_refused("https://u:p@ss/word@h/a.git"));
         for url in ["https://u:p@ss@h/a.git?ref=a@1", "https://u@h/@a/b.git"] {
             assert!(!is_refused(url), "{url}");
+        }
+    }
+
+    #[test]
+    fn login_that_could_be_the_host_is_refused() {
+        for url in ["https://a.example#@b.example/a.git", r"https://a.example:1\x@b.example/a.git"]
+        {
+            assert!(is_refused(url), "{url}");
         }
     }
 
