@@ -309,6 +309,7 @@ fn refuses_names_that_are_one_file_on_some_file_systems() {
     ] {
         let refusal = Packed::of(&[plugin(), entry(one, b"1"), entry(other, b"2")]).refusal();
         assert!(matches!(refusal, ArchiveError::Collision { .. }), "{one} {other}: {refusal}");
+        assert!(refusal.to_string().contains(&format!("`{one}`")), "{refusal}");
     }
     let twice = [plugin(), entry("docs/", b""), entry("docs/", b""), entry("docs/a", b"x")];
     assert!(Packed::of(&twice).unpack().is_ok(), "a directory may be mentioned twice");

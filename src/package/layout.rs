@@ -161,8 +161,8 @@ fn is_impossible_on_windows(component: &str) -> bool {
 /// Refuses items that cannot coexist on every file system.
 fn check_collisions(items: &[Item]) -> Result<(), ArchiveError> {
     // Names within their directories, since whole paths of deep trees take much more memory. Each
-    // has a number, the path and whether it is a directory.
-    let mut taken: HashMap<(usize, String), (usize, &str, bool)> = HashMap::new();
+    // has a number, the path, whether it is a directory, and the first item that needs it.
+    let mut taken: HashMap<(usize, String), (usize, &str, bool, &Item)> = HashMap::new();
     for item in items {
         let mut parent = 0;
         for (path, is_directory) in steps(item) {
@@ -170,7 +170,7 @@ fn check_collisions(items: &[Item]) -> Result<(), ArchiveError> {
             let number = taken.len() + 1;
             match taken.entry((parent, folded(name))) {
                 Slot::Vacant(slot) => {
-                    slot.insert((number, path, is_directory));
+                    slot.insert((number, path, is_directory, item));
                     parent = number;
                 }
                 // The same directory again, as the parent of another item.
@@ -178,11 +178,9 @@ fn check_collisions(items: &[Item]) -> Result<(), ArchiveError> {
                     parent = slot.get().0;
                 }
                 Slot::Occupied(slot) => {
-                    let other = display_name(slot.get().1.as_bytes());
-                    return Err(ArchiveError::Collision {
-                        entry: display_name(path.as_bytes()),
-                        other,
-                    });
+                    let [entry, other] =
+                        [item, slot.get().3].map(|it| display_name(it.path.as_bytes()));
+                    return Err(ArchiveError::Collision { entry, other });
                 }
             }
         }
