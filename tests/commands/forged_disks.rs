@@ -418,6 +418,7 @@ fn nothing_takes_the_place_of_an_ambiguous_id() {
     fill("disk").expect_code(0);
     let outcome = bring(&scene, &[]).expect_code(0);
     assert!(outcome.stderr.contains(&format!("change `refs/heads/{described}`")), "{outcome}");
+    assert!(!outcome.stderr.contains("mirrored `git::"), "{outcome}");
     // The other way round, only the mirror has the branch.
     let check = ["--offline", "mirror", "--from", "far", "--to", "disk", "--check"];
     let outcome = scene.cx.run(check).expect_code(10);

@@ -397,6 +397,9 @@ impl RepositoryUpdate {
             refused.push("HEAD".to_owned());
         }
         self.repository.check_default_branch(&self.refs, &known).await?;
+        if self.refs == known && self.state != MirrorState::Lost {
+            self.change = RepositoryChange::Kept;
+        }
         if !refused.is_empty() {
             self.state = self.state.max(MirrorState::Behind);
         }
