@@ -382,7 +382,10 @@ const MIRROR_FILES: &[(&str, &str)] = &[
         "HOST/NAMESPACE/TYPE/index.json, VERSION.json",
         "Documents of the network mirror protocol, with the `h1` and `zh` hashes of each archive.",
     ),
-    ("HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip", "The provider packages."),
+    (
+        "HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip",
+        "The provider packages. If a version has upper-case letters, its archives are in `VERSION`, beside their unpacked files.",
+    ),
     (
         "HOST/NAMESPACE/TYPE/records/VERSION/VERSION_OS_ARCH_SHA256.json",
         "One record for each package, written once: its hashes, the registry's answer, the publisher's \
