@@ -691,6 +691,26 @@ fn logins_of_all_forms_work_and_are_on_no_command_line() {
 }
 
 #[test]
+fn a_replacement_can_match_the_user_name_of_a_source() {
+    for (user, is_replaced) in [("acme", true), ("name-that-may-be-a-token", false)] {
+        let scene = ModuleScene::new();
+        let (repository, other) = (scene.repository("net"), scene.repository("other"));
+        let commit = other.commit([("main.tf", "")], "v1");
+        add_submodule(&repository, "sub", "../other.git", &commit);
+        repository.commit([("main.tf", "")], "v1");
+        guard(&scene);
+        let host = scene.server.host();
+        let prefix = format!("http://{user}@{host}/team/");
+        let settings = format!("[url \"http://ci:hunter2@{host}/\"]\ninsteadOf = {prefix}\n");
+        fs::write(scene.scene.cx.home().join(".gitconfig"), settings).unwrap();
+        scene.root("a", [("x", &format!("git::{prefix}net.git"))]);
+        for outcome in [scene.install("a", []), mirror(&scene, &["--allow-host", &host])] {
+            assert_eq!(outcome.code == 0, is_replaced, "{outcome}");
+        }
+    }
+}
+
+#[test]
 fn no_submodule_is_fetched_offline() {
     let scene = ModuleScene::new();
     let (repository, other) = (scene.repository("net"), scene.repository("other"));

@@ -338,7 +338,7 @@ impl GitProgram {
 }
 
 /// The user name if it may be a token, or may hide a password behind an escaped colon.
-fn secret_in_name(user: &str) -> Option<Secret> {
+pub(super) fn secret_in_name(user: &str) -> Option<Secret> {
     (may_be_token(user) || user.contains([':', '%'])).then(|| Secret::new(user))
 }
 

@@ -179,8 +179,7 @@ impl GitProgram {
         let is_respelled =
             (source.by == SpecifiedBy::Others || is_unicode) && url.scheme().starts_with("http");
         let asked_at = is_respelled.then(|| url.to_string()).or(source.asked_at);
-        let source = GitSource { asked_at, ..source };
-        let settings = self.settings_for(&source).await?;
+        let (source, settings) = self.with_settings(GitSource { asked_at, ..source }).await?;
         settings.refuse_gaps_in_fence()?;
         settings.refuse_other_remotes(source.address())?;
         if !source.is_on_disk() {

@@ -15,6 +15,7 @@ use std::net::Ipv6Addr;
 
 use url::Url;
 
+use super::command::secret_in_name;
 use super::git_access::GitAccess;
 use crate::address::{encode_pairs, query_pairs, unescape};
 use crate::document::CommitId;
@@ -158,6 +159,17 @@ impl GitSource {
         };
         let with_user = self.login.as_ref().and_then(with_user);
         with_user.unwrap_or_else(|| self.url.clone())
+    }
+
+    /// This source with its user name back in the address, unless the login may be a secret.
+    pub(super) fn with_user_in_address(&self) -> Option<Self> {
+        let GitLogin { server, user, password } = self.login.as_ref()?;
+        let is_name = user.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c));
+        let is_open = is_name && password.is_none() && secret_in_name(user).is_none();
+        let path = self.address().strip_prefix(server)?.strip_prefix('/').filter(|_| is_open)?;
+        let (scheme, host) = server.split_once("://")?;
+        let asked_at = Some(format!("{scheme}://{user}@{host}/{path}"));
+        Some(Self { asked_at, login: None, ..self.clone() })
     }
 
     /// The address for git to fetch from.

@@ -24,11 +24,25 @@ pub(super) struct Replacement {
 }
 
 impl GitProgram {
-    /// The settings that git will have when it clones `source`.
-    pub(super) async fn settings_for(
+    /// The source as git should see it, and the settings that git will have when it clones that.
+    ///
+    /// The address gets its user name back if an `insteadOf` starts with it, as in `https://ORG@dev.azure.com/`.
+    pub(super) async fn with_settings(
         &self,
-        source: &GitSource,
-    ) -> Result<UserSettings, ModuleFetchError> {
+        source: GitSource,
+    ) -> Result<(GitSource, UserSettings), ModuleFetchError> {
+        let settings = self.settings_for(&source).await?;
+        if let Some(named) = source.with_user_in_address().filter(|it| settings.replaces_user(it)) {
+            // Other settings may apply to that address.
+            let settings = self.settings_for(&named).await?;
+            if settings.replaces_user(&named) {
+                return Ok((named, settings));
+            }
+        }
+        Ok((source, settings))
+    }
+
+    async fn settings_for(&self, source: &GitSource) -> Result<UserSettings, ModuleFetchError> {
         let workspace = self.workspace(None).await?;
         let settings = workspace.settings(source).await?;
         if !settings.entries().any(|(key, _)| key.starts_with("includeif.")) {
@@ -144,16 +158,28 @@ impl UserSettings {
         Err(ExitCode::Local.error(error).hint(hint).into())
     }
 
+    /// The settings `url.BASE.insteadOf` that match an address: the base, the prefix and the rest of the address.
+    fn matches<'a>(
+        &'a self,
+        address: &'a str,
+    ) -> impl DoubleEndedIterator<Item = (&'a str, &'a str, &'a str)> {
+        self.entries().filter_map(|(key, prefix)| {
+            let base = key.strip_prefix("url.")?.strip_suffix(".insteadof")?;
+            Some((base, prefix, address.strip_prefix(prefix)?))
+        })
+    }
+
+    /// Whether an `insteadOf` replaces the user name in the address.
+    fn replaces_user(&self, source: &GitSource) -> bool {
+        self.matches(source.address()).any(|(_, prefix, _)| prefix.contains('@'))
+    }
+
     /// Applies the first of the longest settings `url.*.insteadOf` that match, as git does.
     ///
     /// Git compares plain text, so a setting for `https://git.example` would also apply to
     /// `https://git.example.evil.example`, including its credentials. Such an address is refused.
     pub(super) fn replace(&self, address: &str) -> Result<Option<Replacement>, ModuleFetchError> {
-        let matching = self.entries().filter_map(|(key, prefix)| {
-            let base = key.strip_prefix("url.")?.strip_suffix(".insteadof")?;
-            Some((base, prefix, address.strip_prefix(prefix)?))
-        });
-        let longest = matching.rev().max_by_key(|(_, prefix, _)| prefix.len());
+        let longest = self.matches(address).rev().max_by_key(|(_, prefix, _)| prefix.len());
         let Some((base, prefix, rest)) = longest else {
             return Ok(None);
         };
