@@ -313,6 +313,31 @@ fn ref_that_clients_would_not_get_is_not_mirrored() {
 }
 
 #[test]
+fn name_that_a_later_default_branch_would_take_is_not_served() {
+    let scene = mirror_modules::scene();
+    let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+    let dir = scene.cx.path("vpc");
+    let names = ["tags/heads/master", "heads/heads/dev", "heads/origin", "tags/HEAD"];
+    for name in names {
+        git(&dir, &["update-ref", &format!("refs/{name}"), "main"]);
+    }
+    git(&dir, &["branch", "-m", "main", "dev"]);
+    git(&dir, &["symbolic-ref", "HEAD", "refs/heads/missing"]);
+    let fill = |name: &str| {
+        scene.cx.write("root/main.tf", call("vpc", &format!("{source}?ref={name}")));
+        scene.run(["mirror", "--to", "disk", "--root", "root"])
+    };
+    fill("v1").expect_code(0);
+    let served = fs::read_to_string(only(&scene.cx.work().join("disk"), "info/refs")).unwrap();
+    assert!(names.iter().all(|name| !served.contains(name)), "{served}");
+    let outcome = scene.run(["mirror", "--check", "--to", "disk", "--root", "root"]).expect_code(0);
+    assert_eq!(outcome.stdout, "kept 1 module\n");
+    for name in ["heads/master", "heads/dev", "origin", "HEAD"] {
+        assert_ne!(fill(name).code, 0, "{name}");
+    }
+}
+
+#[test]
 fn disk_cannot_use_a_short_id_to_change_what_a_ref_means() {
     for is_branch_known in [false, true] {
         let scene = mirror_modules::scene();

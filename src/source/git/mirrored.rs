@@ -274,8 +274,11 @@ impl GitProgram {
             let is_known = |name: &str| before.has_tag(name) && !shadowed.contains_key(name);
             present.repository.refuse_shadowed(&present.refs, is_known).await?;
         }
-        let change =
-            if present.refs == before { RepositoryChange::Kept } else { RepositoryChange::Fetched };
+        let change = if present.refs.look_like(&before) {
+            RepositoryChange::Kept
+        } else {
+            RepositoryChange::Fetched
+        };
         Ok(RepositoryUpdate {
             repository: present.repository,
             commit,
@@ -397,7 +400,7 @@ impl RepositoryUpdate {
             refused.push("HEAD".to_owned());
         }
         self.repository.check_default_branch(&self.refs, &known).await?;
-        if self.refs == known && self.state != MirrorState::Lost {
+        if self.refs.look_like(&known) && self.state != MirrorState::Lost {
             self.change = RepositoryChange::Kept;
         }
         if !refused.is_empty() {

@@ -305,6 +305,11 @@ impl Refs {
         Self { head: None, named: changed.collect() }
     }
 
+    /// Whether clients see no difference.
+    pub(super) fn look_like(&self, other: &Self) -> bool {
+        self.served().eq(other.served()) && self.head_text() == other.head_text()
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.named.is_empty()
     }
@@ -358,12 +363,18 @@ impl Refs {
     /// Whether the git of clients could prefer this ref to the tag or commit with the same name, or cannot have it
     /// beside `origin/HEAD`. Clients also try full names such as `refs/tags/ID`, which git looks up below `refs/tags/`.
     /// For `origin/NAME`, it also tries the branch `NAME/HEAD`.
+    ///
+    /// A branch that becomes the default one takes the names `heads/NAME`, `HEAD` and `origin` in a clone.
     fn is_hidden(&self, name: &str) -> bool {
-        let misleads = |name: &str| pinned_commit(name).is_some() || name.starts_with("refs/");
+        let misleads = |name: &str| {
+            pinned_commit(name).is_some()
+                || name == "HEAD"
+                || ["refs/", "heads/"].iter().any(|it| name.starts_with(it))
+        };
         match name.strip_prefix(BRANCHES) {
             Some(branch) => {
                 let has_head = branch.starts_with("HEAD/") || branch.ends_with("/HEAD");
-                self.has_tag(branch) || misleads(branch) || has_head
+                self.has_tag(branch) || misleads(branch) || has_head || branch == "origin"
             }
             None => name.strip_prefix(TAGS).is_some_and(misleads),
         }
