@@ -225,6 +225,23 @@ fn every_damage_is_found_and_mended_where_a_fetch_mends_it() {
 }
 
 #[test]
+fn record_of_a_local_call_cannot_lead_through_a_link() {
+    let scene = installed();
+    scene.cx.write("near.tf", call("near", "./near"));
+    scene.cx.write("real/main.tf", "");
+    scene.cx.write(".hidden/beside.tpl", "");
+    for (link, target) in [("near", "real"), (".hidden/near", "../real")] {
+        std::os::unix::fs::symlink(target, scene.cx.work().join(link)).unwrap();
+    }
+    for dir in [".hidden/near", "near"] {
+        scene.install([]).expect_code(0);
+        verify(&scene, &[]).expect_code(0);
+        edit(&scene, MANIFEST, "\"Dir\":\"real\"", &format!("\"Dir\":\"{dir}\""));
+        assert_eq!(found(&verify(&scene, &["--json"])), ["mismatch near"], "{dir}");
+    }
+}
+
+#[test]
 fn a_tree_of_the_changed_archive_is_refused_with_both_hashes() {
     let scene = scene();
     scene.cx.write("main.tf", far());

@@ -164,12 +164,6 @@ impl ModulesPlace {
         (is_served && self.is_dir(&call.key, &record.dir, &record.source)).then_some(record)
     }
 
-    /// Whether two directories in the manifest are the same after following links.
-    pub(in crate::ops) fn is_same_dir(&self, one: &str, other: &str) -> bool {
-        let real = |dir: &str| disk::real_path(&self.root.join(dir));
-        one == other || matches!((real(one), real(other)), (Ok(one), Ok(other)) if one == other)
-    }
-
     fn path(&self) -> RootedPath {
         self.dir.join(MODULES_MANIFEST_NAME)
     }

@@ -296,7 +296,8 @@ impl Installed<'_> {
             let finding = finding.at(&self.place.dir_of(key)).got(&masked_url(&record.source));
             return Some(finding.expected(source).because("another source is installed"));
         }
-        if self.place.is_same_dir(&record.dir, &module.dir) {
+        // A link to the directory is not enough: the tools resolve `${path.module}/..` by its text.
+        if record.dir == module.dir {
             return None;
         }
         let finding = finding.at(&self.root.dir.join(&module.dir));
