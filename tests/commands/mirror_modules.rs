@@ -725,6 +725,13 @@ fn modules_of_the_mirror_are_enough_under_offline() {
 }
 
 #[test]
+fn failed_first_run_reports_only_its_own_error() {
+    let scene = scene();
+    let outcome = scene.mirror([&format!("{}@9.9.9", app()), "--served-at", "https://m.example/"]);
+    assert_eq!(outcome.stdout, "1 failure\n", "{outcome}");
+}
+
+#[test]
 fn mirror_is_served_over_https_only() {
     let scene = scene();
     for url in ["ftp://x", "http://mirror.example.com/"] {

@@ -132,6 +132,10 @@ fn next_far_side(
         let template = template.map(str::to_owned);
         return Ok(Some(NextFarSide { template, changed, ..NextFarSide::default() }));
     }
+    // The run has stored nothing in a new mirror.
+    if tree.directory().is_some_and(|dir| !dir.is_dir()) {
+        return Ok(None);
+    }
     let inventory = store.module_inventory()?;
     if inventory.is_empty() && settings.is_none() && !has_settings(tree)? {
         return Ok(None);
