@@ -364,17 +364,18 @@ impl Refs {
     /// beside `origin/HEAD`. Clients also try full names such as `refs/tags/ID`, which git looks up below `refs/tags/`.
     /// For `origin/NAME`, it also tries the branch `NAME/HEAD`.
     ///
-    /// A branch that becomes the default one takes the names `heads/NAME`, `HEAD` and `origin` in a clone.
+    /// A branch that becomes the default one takes the names `heads/NAME`, `HEAD`, `origin` and `remotes/origin/HEAD`
+    /// in a clone.
     fn is_hidden(&self, name: &str) -> bool {
         let misleads = |name: &str| {
             pinned_commit(name).is_some()
-                || name == "HEAD"
+                || name.rsplit('/').next() == Some("HEAD")
                 || ["refs/", "heads/"].iter().any(|it| name.starts_with(it))
         };
         match name.strip_prefix(BRANCHES) {
             Some(branch) => {
-                let has_head = branch.starts_with("HEAD/") || branch.ends_with("/HEAD");
-                self.has_tag(branch) || misleads(branch) || has_head || branch == "origin"
+                let is_of_head = branch.starts_with("HEAD/") || branch == "origin";
+                self.has_tag(branch) || misleads(branch) || is_of_head
             }
             None => name.strip_prefix(TAGS).is_some_and(misleads),
         }
@@ -382,14 +383,12 @@ impl Refs {
 
     /// The content of the file `HEAD`. If clients do not see the default branch, it names the commit.
     pub(super) fn head_text(&self) -> String {
-        let branch = |name: &String| self.named.get(&format!("{BRANCHES}{name}"));
-        match &self.head {
-            Some(Head::Branch(name)) if self.is_hidden(&format!("{BRANCHES}{name}")) => {
-                branch(name).map(|it| format!("{}\n", it.object)).unwrap_or_default()
+        match (&self.head, self.head_commit()) {
+            (Some(Head::Branch(name)), _) if !self.is_hidden(&format!("{BRANCHES}{name}")) => {
+                format!("ref: {BRANCHES}{name}\n")
             }
-            Some(Head::Branch(name)) => format!("ref: {BRANCHES}{name}\n"),
-            Some(Head::Commit(commit)) => format!("{commit}\n"),
-            None => format!("ref: {BRANCHES}main\n"),
+            (_, Some(commit)) => format!("{commit}\n"),
+            (_, None) => format!("ref: {BRANCHES}main\n"),
         }
     }
 
