@@ -142,7 +142,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--accept-new-keys', '--accept-new-keys', [CompletionResultType]::ParameterName, 'Accept packages signed by a key that has not signed the provider before')
             [CompletionResult]::new('--check', '--check', [CompletionResultType]::ParameterName, 'Verify the packages that are already in the mirror, and compare their keys with the registry')
             [CompletionResult]::new('--no-dependencies', '--no-dependencies', [CompletionResultType]::ParameterName, 'Do not mirror the modules and providers that mirrored modules require')
-            [CompletionResult]::new('--providers-only', '--providers-only', [CompletionResultType]::ParameterName, 'Do not mirror the modules of root modules; their providers are found in the modules that are already installed')
+            [CompletionResult]::new('--providers-only', '--providers-only', [CompletionResultType]::ParameterName, 'Do not mirror the modules of root modules or of `--from`; providers are found in the modules that are already installed')
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Print the plan, with sizes where servers announce them, without changing anything')
             [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
             [CompletionResult]::new('--no-cache', '--no-cache', [CompletionResultType]::ParameterName, 'Do not read or write the package cache')

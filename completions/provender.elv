@@ -137,7 +137,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --accept-new-keys 'Accept packages signed by a key that has not signed the provider before'
             cand --check 'Verify the packages that are already in the mirror, and compare their keys with the registry'
             cand --no-dependencies 'Do not mirror the modules and providers that mirrored modules require'
-            cand --providers-only 'Do not mirror the modules of root modules; their providers are found in the modules that are already installed'
+            cand --providers-only 'Do not mirror the modules of root modules or of `--from`; providers are found in the modules that are already installed'
             cand --dry-run 'Print the plan, with sizes where servers announce them, without changing anything'
             cand --offline 'Do not use the network'
             cand --no-cache 'Do not read or write the package cache'

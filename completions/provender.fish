@@ -142,7 +142,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror" -l require-s
 complete -c provender -n "__fish_provender_using_subcommand mirror" -l accept-new-keys -d 'Accept packages signed by a key that has not signed the provider before'
 complete -c provender -n "__fish_provender_using_subcommand mirror" -l check -d 'Verify the packages that are already in the mirror, and compare their keys with the registry'
 complete -c provender -n "__fish_provender_using_subcommand mirror" -l no-dependencies -d 'Do not mirror the modules and providers that mirrored modules require'
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l providers-only -d 'Do not mirror the modules of root modules; their providers are found in the modules that are already installed'
+complete -c provender -n "__fish_provender_using_subcommand mirror" -l providers-only -d 'Do not mirror the modules of root modules or of `--from`; providers are found in the modules that are already installed'
 complete -c provender -n "__fish_provender_using_subcommand mirror" -l dry-run -d 'Print the plan, with sizes where servers announce them, without changing anything'
 complete -c provender -n "__fish_provender_using_subcommand mirror" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand mirror" -l no-cache -d 'Do not read or write the package cache'

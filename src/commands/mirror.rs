@@ -159,8 +159,8 @@ pub struct MirrorArgs {
     #[arg(long, value_name = "FILE", requires = "served_at")]
     pub served_ca: Option<String>,
 
-    /// Do not mirror the modules of root modules; their providers are found in the modules that are
-    /// already installed
+    /// Do not mirror the modules of root modules or of `--from`; providers are found in the modules that
+    /// are already installed
     #[arg(long)]
     pub providers_only: bool,
 
@@ -415,7 +415,9 @@ impl MirrorArgs {
             wishes_of_modules(modules, &request, &reporter);
         asked.wishes.extend(of_modules);
         let whole = self.whole_mirror(context)?;
-        if let Some(from) = whole.as_ref().map(MirrorStore::modules) {
+        if let Some(from) =
+            whole.as_ref().filter(|_| !self.providers_only).map(MirrorStore::modules)
+        {
             let wanted = ImportRequest {
                 from,
                 except: &receipt.modules,

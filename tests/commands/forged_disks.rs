@@ -123,6 +123,15 @@ fn first_copy_asks_for_the_address_of_the_mirror() {
 }
 
 #[test]
+fn copy_of_only_providers_has_no_modules() {
+    let scene = mirror_modules::scene();
+    scene.run(["mirror", "--to", "disk", &app()]).expect_code(0);
+    bring(&scene, &["--providers-only"]).expect_code(0);
+    let has_modules = |mirror| scene.cx.work().join(mirror).join("modules").exists();
+    assert!(has_modules("disk") && !has_modules("far"));
+}
+
+#[test]
 fn what_is_skipped_on_a_disk_is_named() {
     let scene = far_side_with_module();
     assert!(!bring(&scene, &[]).expect_code(0).stderr.contains("skipped"));
@@ -317,7 +326,13 @@ fn name_that_a_later_default_branch_would_take_is_not_served() {
     let scene = mirror_modules::scene();
     let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
     let dir = scene.cx.path("vpc");
-    let names = ["tags/heads/master", "heads/heads/dev", "heads/origin", "tags/HEAD"];
+    let names = [
+        "tags/heads/master",
+        "heads/heads/dev",
+        "heads/origin",
+        "tags/HEAD",
+        "tags/remotes/origin/HEAD",
+    ];
     for name in names {
         git(&dir, &["update-ref", &format!("refs/{name}"), "main"]);
     }
@@ -332,7 +347,7 @@ fn name_that_a_later_default_branch_would_take_is_not_served() {
     assert!(names.iter().all(|name| !served.contains(name)), "{served}");
     let outcome = scene.run(["mirror", "--check", "--to", "disk", "--root", "root"]).expect_code(0);
     assert_eq!(outcome.stdout, "kept 1 module\n");
-    for name in ["heads/master", "heads/dev", "origin", "HEAD"] {
+    for name in ["heads/master", "heads/dev", "origin", "HEAD", "remotes/origin/HEAD"] {
         assert_ne!(fill(name).code, 0, "{name}");
     }
 }
@@ -501,7 +516,9 @@ fn publishers_encoding_is_not_applied_to_other_files() {
 
 #[test]
 fn repository_needs_no_default_branch() {
-    for head in [&["symbolic-ref", "HEAD", "refs/heads/missing"][..], &["checkout", "--detach"]] {
+    let missing =
+        ["refs/heads/missing", "refs/heads/origin"].map(|it| ["symbolic-ref", "HEAD", it]);
+    for head in [&missing[0][..], &missing[1], &["checkout", "--detach"]] {
         let scene = mirror_modules::scene();
         let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
         let dir = scene.cx.path("vpc");
@@ -510,14 +527,18 @@ fn repository_needs_no_default_branch() {
             fs::write(dir.join(version), "").unwrap();
             commit(&dir);
             git(&dir, &["tag", version]);
-            git(&dir, &["update-ref", "-d", "refs/heads/missing"]);
+            for [.., branch] in missing {
+                git(&dir, &["update-ref", "-d", branch]);
+            }
             scene.cx.write("root/main.tf", call("vpc", &format!("{source}?ref={version}")));
             scene.run(["mirror", "--no-cache", "--to", "disk", "--root", "root"]).expect_code(0);
             bring(&scene, &[]).expect_code(0);
             let names =
                 fs::read_to_string(only(&scene.cx.work().join("far"), "info/refs")).unwrap();
             assert!(names.contains(version), "{head:?}: {names}");
-            scene.cx.run(["verify", "--mirror", "far"]).expect_code(0);
+            for mirror in ["disk", "far"] {
+                scene.cx.run(["verify", "--mirror", mirror]).expect_code(0);
+            }
         }
     }
 }
