@@ -291,6 +291,10 @@ pub(super) fn without_login(address: &str) -> Result<(String, Option<GitLogin>),
             "it is unclear where its password ends; write `/` in a password as `%2F`, and `@` in a path as `%40`",
         ));
     }
+    if is_on_disk || scheme == "git" {
+        // Git would take it for a part of the host, and print it.
+        return Err(refused("its URL has a login, which `git://` and `file://` do not support"));
+    }
     if !is_web {
         // ssh takes the user from the URL, but never a password.
         return Ok((format!("{scheme}://{user}@{host}{path}"), None));
@@ -394,6 +398,14 @@ mod tests {
         {
             assert!(is_refused(url), "{url}");
         }
+    }
+
+    #[test]
+    fn login_for_a_transport_without_logins_is_refused() {
+        for url in ["git://token@h/a", "GIT://u:pw@h/a", "file://token@localhost/a"] {
+            assert!(is_refused(url), "{url}");
+        }
+        assert!(!is_refused("file:///home/a@b/c"));
     }
 
     #[test]

@@ -191,7 +191,9 @@ impl UserSettings {
         let url = base.strip_prefix("https::").or_else(|| base.strip_prefix("http::"));
         let base = url.filter(|url| url.starts_with("http")).unwrap_or(base);
         // For git, a backslash can be part of a login. For a URL parser, it ends the host.
-        let login = base.rfind('@').filter(|end| is_web(base) || has_password(&base[..*end]));
+        let has_no_users = ["git://", "file://"].iter().any(|it| base.starts_with(it));
+        let is_secret = |end: &usize| is_web(base) || has_no_users || has_password(&base[..*end]);
+        let login = base.rfind('@').filter(is_secret);
         let (login, after) = base.split_at(login.unwrap_or(0));
         let base = login.replace('\\', "%5C") + after;
         let address = format!("{base}{rest}");
@@ -405,7 +407,9 @@ mod tests {
         };
         let address = "https://CORP%5Cu:p%5Cw@h/a".to_owned();
         assert_eq!(replace(r"https://CORP\u:p\w@"), Some((address, false)));
-        for base in ["https://u:p/w@", "FTPS://u:pw@", "http::u:pw@", "git+https://u:pw@"] {
+        for base in
+            ["https://u:p/w@", "FTPS://u:pw@", "http::u:pw@", "git+https://u:pw@", "git://token@"]
+        {
             assert_eq!(replace(base), None, "{base}");
         }
         assert!(["git@", "ssh://git@", "gcrypt::git@"].iter().all(|it| replace(it).is_some()));
