@@ -129,7 +129,8 @@ fn record(node: &Node<'_>, key: &str, tool: Tool) -> Result<ModuleRecord, Module
         .transpose()
         .map_err(|source| ModulesManifestError::Version { key: key.to_owned(), source })?;
     let dir = node.text("Dir")?;
-    if !key.is_empty() && !is_direct(&dir) {
+    // The tools write only clean paths, but use any text as `path.module`.
+    if !key.is_empty() && dir != clean_path(&dir) {
         return Err(ModulesManifestError::Dir(key.to_owned()));
     }
     Ok(ModuleRecord {
@@ -138,14 +139,6 @@ fn record(node: &Node<'_>, key: &str, tool: Tool) -> Result<ModuleRecord, Module
         version,
         dir: clean_path(&dir),
     })
-}
-
-/// Whether cleaning the path keeps its meaning. The tools open it as it is written, and download the
-/// module again if that fails.
-fn is_direct(dir: &str) -> bool {
-    const LONGEST: usize = 1000;
-    let mut below = dir.split('/').skip_while(|part| matches!(*part, "." | ".."));
-    clean_path(dir) == dir || ((1..=LONGEST).contains(&dir.len()) && below.all(|part| part != ".."))
 }
 
 /// A string as written by Go's JSON encoder: control characters and characters with a meaning in
@@ -214,7 +207,7 @@ mod tests {
 
     #[test]
     fn what_is_read_is_normalised() {
-        let text = "{\"x\":1,\"modules\":[{\"key\":\"m\",\"SOURCE\":\"hashicorp/a/b\",\"version\":\"v1.5\",\"dir\":\"./x//y/\"}]}";
+        let text = "{\"x\":1,\"modules\":[{\"key\":\"m\",\"SOURCE\":\"hashicorp/a/b\",\"version\":\"v1.5\",\"dir\":\"x/y\"}]}";
         let manifest = parse(text).unwrap();
         let record = &manifest.records["m"];
         assert_eq!(record.source, "registry.terraform.io/hashicorp/a/b");
@@ -251,9 +244,10 @@ mod tests {
     }
 
     #[test]
-    fn directories_that_the_tools_would_not_find_are_refused() {
-        let long = "./".repeat(3000) + "a";
-        for (dir, is_read) in [("./../a/", true), ("x/../a", false), ("", false), (&long, false)] {
+    fn directories_that_the_tools_would_not_write_are_refused() {
+        let refused = ["x/../a", "", "a/", "a/.", "./a", "a//b"].map(|dir| (dir, false));
+        for (dir, is_read) in [("../a", true), ("/a", true), (".", true)].into_iter().chain(refused)
+        {
             let text = format!(r#"{{"Modules":[{{"Key":"a","Dir":"{dir}"}}]}}"#);
             assert_eq!(
                 ModulesManifest::parse(text.as_bytes(), Tool::Tofu).is_ok(),
