@@ -353,6 +353,22 @@ fn name_that_a_later_default_branch_would_take_is_not_served() {
 }
 
 #[test]
+fn branch_that_would_take_a_known_name_as_the_default_one_is_not_served() {
+    let scene = mirror_modules::scene();
+    let source = mirror_modules::repository(&scene, "vpc", &[("main.tf", "")]);
+    let dir = scene.cx.path("vpc");
+    let names = ["origin/main", "remotes/origin/main", "tags/v1"];
+    git(&dir, &["checkout", "--detach"]);
+    for name in names {
+        git(&dir, &["branch", name]);
+    }
+    scene.cx.write("root/main.tf", call("vpc", &format!("{source}?ref=v1")));
+    scene.run(["mirror", "--to", "disk", "--root", "root"]).expect_code(0);
+    let served = fs::read_to_string(only(&scene.cx.work().join("disk"), "info/refs")).unwrap();
+    assert!(names.iter().all(|name| !served.contains(&format!("heads/{name}"))), "{served}");
+}
+
+#[test]
 fn disk_cannot_use_a_short_id_to_change_what_a_ref_means() {
     for is_branch_known in [false, true] {
         let scene = mirror_modules::scene();
@@ -398,7 +414,6 @@ fn disk_brings_nothing_that_git_prefers_to_a_known_name() {
     let fill = |to| scene.run(["mirror", "--no-cache", "--to", to, "--root", "root"]);
     for (known, new) in [
         ("refs/tags/tags/v4", "refs/tags/v4"),
-        ("refs/heads/origin/dev", "refs/heads/dev"),
         (&format!("refs/heads/fix-g{}", &evil[..6]), "refs/heads/docs"),
     ] {
         git(&dir, &["update-ref", known, &good]);

@@ -364,8 +364,9 @@ impl Refs {
     /// beside `origin/HEAD`. Clients also try full names such as `refs/tags/ID`, which git looks up below `refs/tags/`.
     /// For `origin/NAME`, it also tries the branch `NAME/HEAD`.
     ///
-    /// A branch that becomes the default one takes the names `heads/NAME`, `HEAD`, `origin` and `remotes/origin/HEAD`
-    /// in a clone.
+    /// Any branch can become the default one, because git guesses that if `HEAD` names none. In a clone, it then takes
+    /// the names `heads/NAME`, `HEAD`, `origin` and `remotes/origin/HEAD`, and its own name comes before all others,
+    /// such as `origin/BRANCH` and `tags/TAG`.
     fn is_hidden(&self, name: &str) -> bool {
         let misleads = |name: &str| {
             pinned_commit(name).is_some()
@@ -374,8 +375,9 @@ impl Refs {
         };
         match name.strip_prefix(BRANCHES) {
             Some(branch) => {
-                let is_of_head = branch.starts_with("HEAD/") || branch == "origin";
-                self.has_tag(branch) || misleads(branch) || is_of_head
+                let first = branch.split('/').next().unwrap_or_default();
+                let is_path = branch.contains('/') && ["HEAD", "tags", "remotes"].contains(&first);
+                self.has_tag(branch) || misleads(branch) || is_path || first == "origin"
             }
             None => name.strip_prefix(TAGS).is_some_and(misleads),
         }
