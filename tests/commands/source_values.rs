@@ -134,6 +134,21 @@ fn arguments_of_every_kind_reach_the_module() {
 }
 
 #[test]
+fn plain_argument_counts_if_the_escaping_block_has_it_too() {
+    let scene = scene();
+    scene.cx.write(
+        "main.tf",
+        "module \"m\" {\n source = \"./m\"\n s = \"plain\"\n _ { s = \"escaped\" }\n}\n",
+    );
+    scene.cx.write("m/main.tf", "variable \"s\" {}\n".to_owned() + &call("n", "./${var.s}"));
+    for dir in ["plain", "escaped"] {
+        scene.cx.write(&format!("m/{dir}/main.tf"), "");
+    }
+    scene.install(["--tool", "tofu"]).expect_code(0);
+    assert!(scene.cx.read(MANIFEST).contains("\"Dir\":\"m/plain\""));
+}
+
+#[test]
 fn a_source_takes_nothing_from_files_that_may_hold_secrets() {
     let scene = scene();
     scene.cx.write(".git/config", "hunter2");

@@ -87,7 +87,8 @@ impl Call {
             source: block.content.attribute("source").cloned(),
             version: block.content.attribute("version").cloned(),
             is_version_replaced: false,
-            arguments: arguments.chain(escaped).map(Attribute::named).collect(),
+            // If both have a name, `init` takes the plain argument. Only `plan` fails.
+            arguments: escaped.chain(arguments).map(Attribute::named).collect(),
             at: block.at.clone(),
             test_file: None,
         }
