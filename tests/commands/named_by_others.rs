@@ -474,6 +474,27 @@ fn git_lfs_has_no_logins_for_a_server_that_others_name() {
 }
 
 #[test]
+fn git_lfs_has_no_askpass_program_that_could_get_a_token() {
+    let token = "a-token-that-is-long-enough";
+    for (login, has_askpass) in
+        [(token, false), (&format!("{token}:"), false), (&format!("ci:{token}"), true)]
+    {
+        let mut guarded = Guarded::new();
+        guarded.scene.cx.env("GIT_ASKPASS", "true");
+        let settings =
+            format!("[url \"https://{login}@lfs.example/\"]\ninsteadOf = https://lfs.example/\n");
+        let repository = with_large_file(&guarded, "cat >/dev/null; echo $GIT_ASKPASS", &settings);
+        guarded.scene.cx.write("main.tf", call("m", &repository));
+        guarded.scene.run(["install"]).expect_code(0);
+        assert_eq!(
+            guarded.scene.cx.read(".terraform/modules/m/big") == "true\n",
+            has_askpass,
+            "{login}"
+        );
+    }
+}
+
+#[test]
 fn a_setting_that_changes_only_the_scheme_allows_no_host() {
     let guarded = Guarded::new();
     guarded.logins("default login ci password hunter2\n");

@@ -383,6 +383,11 @@ impl Workspace {
         }
     }
 
+    /// Keeps `GIT_ASKPASS` from getting a user name as an argument.
+    pub(super) fn forbid_askpass(&mut self) {
+        self.access.removed.push("GIT_ASKPASS");
+    }
+
     /// Runs git and returns its standard output.
     pub(super) async fn git(
         &self,

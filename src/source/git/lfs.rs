@@ -117,6 +117,10 @@ impl GitProgram {
         if withheld_from.is_some() {
             self.prepare(workspace, &self.as_guest(source.clone()).await?).await?;
         }
+        if settings.have_token_as_user() {
+            // The address of git-lfs can match other settings than that of the repository.
+            workspace.forbid_askpass();
+        }
         workspace.lfs = Some(Lfs { settings: filters, withheld_from });
         Ok(())
     }

@@ -2,7 +2,7 @@
 
 use url::Url;
 
-use super::command::{GitProgram, Input, Reach, Workspace};
+use super::command::{GitProgram, Input, Reach, Workspace, secret_in_name};
 use super::git_access::{ALIAS, is_web};
 use super::proxy::scheme_and_rest;
 use super::source::{GitSource, without_login};
@@ -105,6 +105,17 @@ impl UserSettings {
         })
     }
 
+    /// Whether an `insteadOf` has a user name that may be a token, and no password.
+    pub(super) fn have_token_as_user(&self) -> bool {
+        let bases = self.entries().filter_map(|(key, _)| base_of(key));
+        let mut logins =
+            bases.filter_map(|base| Some(base.split_once("://")?.1.rsplit_once('@')?.0));
+        logins.any(|login| match login.split_once(':') {
+            Some((user, password)) => password.is_empty() && secret_in_name(user).is_some(),
+            None => secret_in_name(login).is_some(),
+        })
+    }
+
     /// The URLs of all settings `http.URL.NAME`. `name` is in lower case.
     pub(super) fn urls_with(&self, name: &str) -> impl Iterator<Item = &str> {
         // A setting without a value has no line break.
@@ -164,8 +175,7 @@ impl UserSettings {
         address: &'a str,
     ) -> impl DoubleEndedIterator<Item = (&'a str, &'a str, &'a str)> {
         self.entries().filter_map(|(key, prefix)| {
-            let base = key.strip_prefix("url.")?.strip_suffix(".insteadof")?;
-            Some((base, prefix, address.strip_prefix(prefix)?))
+            Some((base_of(key)?, prefix, address.strip_prefix(prefix)?))
         })
     }
 
@@ -213,6 +223,11 @@ impl UserSettings {
         let opens_disk = dir.unwrap_or_default().chars().all(|c| c == '/');
         Ok(Some(Replacement { address, names_server, opens_disk }))
     }
+}
+
+/// The base in the name of a setting `url.BASE.insteadOf`.
+fn base_of(key: &str) -> Option<&str> {
+    key.strip_prefix("url.")?.strip_suffix(".insteadof")
 }
 
 /// Whether a setting `http.NAME` is known to send no login. Git keeps adding settings, so all others count as logins.
