@@ -32,19 +32,17 @@ impl ProcessTree {
     /// Starts `command` in its own process group.
     pub fn start(command: &mut Command) -> io::Result<Self> {
         own_group(command);
+        Self::start_in_foreground(command)
+    }
+
+    /// Starts `command` in the process group of this program, so that it can use the terminal.
+    pub fn start_in_foreground(command: &mut Command) -> io::Result<Self> {
         let mut running = running();
         let running = running.as_mut().ok_or(io::ErrorKind::Interrupted)?;
         let child = command.kill_on_drop(true).spawn()?;
         let group = child.id();
         running.extend(group);
         Ok(Self { child, group })
-    }
-
-    /// Limits the memory of each process. Helpers inherit the limit. Only possible on Linux.
-    pub fn limit_memory(&self, bytes: u64) {
-        if let Some(id) = self.child.id() {
-            limit_memory(id, bytes);
-        }
     }
 }
 
@@ -102,23 +100,6 @@ fn children(id: u32) -> Vec<u32> {
         threads.flat_map(|it| std::fs::read_to_string(it.path().join("children"))).collect();
     lists.split_whitespace().flat_map(str::parse).collect()
 }
-
-#[cfg(target_os = "linux")]
-fn limit_memory(id: u32, bytes: u64) {
-    use rustix::process::{Pid, Resource, Rlimit, prlimit};
-
-    let limit = Rlimit { current: Some(bytes), maximum: Some(bytes) };
-    let process = i32::try_from(id).ok().and_then(Pid::from_raw);
-    let limited = process.map(|process| prlimit(Some(process), Resource::Data, limit));
-    // The process may have just ended.
-    if let Some(Err(error)) = limited {
-        log::debug!("cannot limit the memory of process {id}: {error}");
-    }
-}
-
-/// Other systems cannot limit the memory of a running process.
-#[cfg(not(target_os = "linux"))]
-fn limit_memory(_id: u32, _bytes: u64) {}
 
 /// There are no process groups, so only the process itself is killed.
 #[cfg(not(unix))]

@@ -41,6 +41,8 @@ mod commands {
     mod forged_output;
     #[cfg(unix)]
     mod git_hostile;
+    #[cfg(unix)]
+    mod git_settings;
     mod hostile_packages;
     #[cfg(unix)]
     mod hostile_repository;

@@ -17,6 +17,7 @@ mod module_source;
 mod module_source_error;
 mod module_subdir;
 mod oci_repository;
+mod organisation;
 mod package_dir;
 mod package_place;
 mod per_tool;
@@ -42,6 +43,7 @@ pub use module_subdir::clean_path;
 pub use oci_repository::{
     OciNameError, OciRepository, RepositoryTemplate, tag_of_version, version_of_tag,
 };
+pub use organisation::Organisation;
 pub use package_dir::{OutsidePackage, PackageDir};
 pub use package_place::{ARCHIVE_SUFFIX, PackagePlace, PackagePlaceError};
 pub use per_tool::PerTool;

@@ -22,7 +22,7 @@ use crate::config::cli_config::NotHonoured;
 use crate::config::{
     Checkout, ChosenBy, CliConfig, Environment, GivenVariable, ModuleRequest, NetrcEntry, Patience,
     ProviderRequest, RootModule, ToolChoice, environment, home_dir, implied_mirror_dirs,
-    netrc_of_git, netrc_secrets_of_git, read_netrc, temp_dir, user_data_dir,
+    netrc_passwords, read_netrc, temp_dir, user_data_dir,
 };
 use crate::document::{FileNames, KnownSigners};
 use crate::failure::ExitCode;
@@ -36,9 +36,9 @@ use crate::ops::{
 };
 use crate::package::{Enforcement, ExpiredKeys, ModuleLimits, Revocations};
 use crate::registry::DiscoveryClient;
-use crate::source::{GitProgram, GitProxy, ModuleGetter, RuledSource, Source, SshVariables};
+use crate::source::{GitProgram, ModuleGetter, RuledSource, Source, Terminal, secrets_in_address};
 use crate::store::{PackageCache, PluginCache, ProofRules, SignerFile, UnlockedEntries};
-use crate::ui::{Printer, ProgressReporter, Totals};
+use crate::ui::{Printer, ProgressReporter, Totals, is_interactive};
 
 const DEFAULT_JOBS: usize = 24;
 /// More would only exhaust open files.
@@ -447,8 +447,25 @@ impl<'e> Context<'e> {
         })
     }
 
+    fn git(&self, sources: &PackageSources) -> GitProgram {
+        let variable = |name| self.environment.non_empty(name);
+        let proxies = environment::PROXIES.into_iter().filter_map(variable);
+        let secrets = proxies.flat_map(secrets_in_address).chain(netrc_passwords(self.environment));
+        let printer = self.printer.clone();
+        GitProgram {
+            http: self.is_online().then(|| sources.http.clone()),
+            working_dir: self.dir.clone(),
+            home: home_dir(self.environment),
+            ssh_command: variable(environment::GIT_SSH_COMMAND).map(str::to_owned),
+            secrets: secrets.collect(),
+            terminal: is_interactive().then(|| Terminal::new(move |show| printer.show_bars(show))),
+            temporary: temp_dir(self.environment),
+            silence: self.patience.stall_timeout,
+            ..GitProgram::default()
+        }
+    }
+
     fn module_origins(&self, sources: &PackageSources) -> ModuleOrigins {
-        let variable = |name| self.environment.non_empty(name).map(str::to_owned);
         ModuleOrigins {
             is_behind_mirror: sources.is_behind_mirror(),
             registry: sources.module_registry(),
@@ -458,25 +475,7 @@ impl<'e> Context<'e> {
                 retry: RetryPolicy::of(self.patience.package_retries),
                 tool: sources.tool,
                 limits: ModuleLimits::default(),
-                git: GitProgram {
-                    http: self.is_online().then(|| sources.http.clone()),
-                    ssh: SshVariables {
-                        command: variable(environment::GIT_SSH_COMMAND),
-                        program: variable(environment::GIT_SSH),
-                    },
-                    netrc: netrc_of_git(self.environment).into_iter().map(login).collect(),
-                    netrc_secrets: netrc_secrets_of_git(self.environment),
-                    proxies: environment::PROXIES
-                        .into_iter()
-                        .filter_map(|name| GitProxy::of(name, self.environment.get(name)?))
-                        .collect(),
-                    has_askpass: [environment::GIT_ASKPASS, environment::SSH_ASKPASS]
-                        .into_iter()
-                        .any(|name| variable(name).is_some()),
-                    temporary: temp_dir(self.environment),
-                    silence: self.patience.stall_timeout,
-                    ..GitProgram::default()
-                },
+                git: self.git(sources),
                 environment: self.environment.clone(),
             },
             policy: self.project.policy(),

@@ -5,11 +5,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
-use url::Url;
 
 use crate::address::Tool;
 use crate::document::parse_age;
-use crate::http::place_of;
+use crate::http::AllowedHost;
 
 /// Global options
 #[derive(Debug, Clone, Args)]
@@ -75,17 +74,15 @@ pub struct GlobalArgs {
     #[arg(long, value_name = "PEM", global = true, requires = "client_cert")]
     pub client_key: Option<PathBuf>,
 
-    /// Trust HOST with your credentials and network access, even if others link to it; repeatable
+    /// Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable
     ///
-    /// Registries, redirects and downloaded modules contain URLs that others have chosen. `mirror`
-    /// publishes what it downloads, so it requests such URLs without your credentials, and only on
-    /// the public network. Other commands send a host only the credentials that belong to it. Hosts
-    /// that you have a token for are trusted without this option, except by `verify --mirror DIR
-    /// --fix`, where the URLs come from the mirror.
+    /// `mirror` publishes what it downloads. So it requests URLs from registries, redirects and
+    /// downloaded modules without your credentials, and only on the public network. Allow your
+    /// organisation on a shared server with its path, as in `github.com/acme`.
     ///
     /// `mirror --from DIR` also needs this option to add modules of a host from which the mirror has none.
-    #[arg(long, value_name = "HOST", global = true, value_parser = host_and_port)]
-    pub allow_host: Vec<String>,
+    #[arg(long, value_name = "HOST[/PATH]", global = true)]
+    pub allow_host: Vec<AllowedHost>,
 
     /// Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)
     ///
@@ -146,34 +143,7 @@ pub enum ColorChoice {
     Never,
 }
 
-/// Parses `HOST` or `HOST:PORT`, including IPv6 addresses, into the form used in URLs.
-fn host_and_port(text: &str) -> Result<String, String> {
-    let place = |scheme| {
-        let url = Url::parse(&format!("{scheme}://{text}/")).ok();
-        place_of(&url.filter(|url| url.path() == "/" && url.username().is_empty())?)
-    };
-    // A URL drops the default port of its scheme, but a host without a port stands for all ports.
-    place("https").max(place("http")).ok_or_else(|| "expected HOST or HOST:PORT".to_owned())
-}
-
 pub(super) fn at_least_one(text: &str) -> Result<NonZeroUsize, String> {
     let number = text.parse();
     number.map_err(|_| "expected a whole number of at least 1".to_owned())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn allowed_host_keeps_its_port() {
-        for (text, expected) in [
-            ("Git.Corp", "git.corp"),
-            ("git.corp:443", "git.corp:443"),
-            ("git.corp:080", "git.corp:80"),
-            ("[::1]:443", "[::1]:443"),
-        ] {
-            assert_eq!(host_and_port(text).unwrap(), expected);
-        }
-    }
 }

@@ -170,12 +170,8 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "Arguments for the tools. `-var` and `-var-file` work like `TF_VAR_*`; other arguments are ignored.",
     ),
     (
-        "GIT_ASKPASS, SSH_ASKPASS",
-        "The programs that `git` and `ssh` ask for passwords, only for hosts that you name or allow.",
-    ),
-    (
-        "GIT_SSH_COMMAND, GIT_SSH",
-        "The SSH command that `git` uses to download modules. The `sshkey` of a module source is added to `GIT_SSH_COMMAND`.",
+        "GIT_SSH_COMMAND",
+        "The SSH command of `git`, to which the `sshkey` of a module source is added. `git` gets your other variables, too.",
     ),
     ("TF_WORKSPACE", "The workspace whose local state is read, instead of the selected one."),
     (

@@ -81,7 +81,7 @@ fn carry_out(
     }
     let (command, last_printer) = (cli.command.name(), printer.clone());
     let interruption = Interruption::watch(memory_limit(environment), move |error| {
-        last_printer.remove_bars();
+        last_printer.show_bars(false);
         report_failure(&last_printer, command, &error);
     });
     let interruption = interruption.map_err(CommandError::Runtime)?;
@@ -98,7 +98,7 @@ fn carry_out(
                 result
             } => result,
             error = interruption.happened() => {
-                printer.remove_bars();
+                printer.show_bars(false);
                 Err(error)
             }
         }

@@ -85,17 +85,8 @@ pub const TF_DATA_DIR: &str = "TF_DATA_DIR";
 /// The workspace whose local state is read, instead of the selected one. Ignored if empty.
 pub const TF_WORKSPACE: &str = "TF_WORKSPACE";
 
-/// The program that git asks for passwords.
-pub const GIT_ASKPASS: &str = "GIT_ASKPASS";
-
 /// The ssh command that git uses. The key of a module source is added to it.
 pub const GIT_SSH_COMMAND: &str = "GIT_SSH_COMMAND";
-
-/// The ssh program that git uses if no command is set.
-pub const GIT_SSH: &str = "GIT_SSH";
-
-/// The program that ssh asks for passwords.
-pub const SSH_ASKPASS: &str = "SSH_ASKPASS";
 
 /// The prefix of variables that set a root module's input variables, e.g. `TF_VAR_region`.
 pub const TF_VAR_PREFIX: &str = "TF_VAR_";

@@ -32,7 +32,7 @@ pub use implied_mirrors::implied_mirror_dirs;
 pub use module_problem::{CallPlace, ModuleFailure, ModuleProblem};
 pub use module_request::{ModuleRequest, ModuleRequestError};
 pub use module_walk::{MAX_DEPTH, MAX_MODULES, ModuleWalk, OpenCall, PlacedModule, TreeModule};
-pub use netrc::{NetrcEntry, NetrcError, netrc_of_git, netrc_secrets_of_git, read_netrc};
+pub use netrc::{NetrcEntry, NetrcError, netrc_passwords, read_netrc};
 pub use project_file::{FoundProjectFile, ProjectFileError};
 pub use request::{ProviderRequest, RequestError};
 pub use root_module::{RootModule, data_dir};

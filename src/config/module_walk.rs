@@ -68,6 +68,8 @@ pub struct OpenCall {
     pub place: CallPlace,
     /// Whether the calling module is on the user's disk and was not downloaded.
     pub is_own: bool,
+    /// Whether the user's own module makes the call, or a named source of the same organisation.
+    pub is_named: bool,
 }
 
 /// A module in the tree that has been read.
@@ -436,6 +438,7 @@ impl ModuleWalk {
         }
         let open = OpenCall {
             key: key.clone(),
+            is_named: above.names(&source),
             source,
             constraints,
             place: place.clone(),
@@ -489,6 +492,7 @@ impl OpenCall {
             constraints,
             place: CallPlace { file: "command line".into(), line: 1 },
             is_own: true,
+            is_named: true,
         }
     }
 

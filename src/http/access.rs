@@ -11,7 +11,8 @@
 //! | others, on a host that the user has also named | everything | the private network, but no login |
 //! | others | the login for exactly this host | the public network |
 //!
-//! A token allows only its own https server, and ssh on that host, which private git servers use.
+//! A token allows only its own https server. Git has rules of its own, see
+//! [`AccessRules::allows_git_credentials`].
 //!
 //! `verify --mirror --fix` downloads from URLs in the mirror, which an attacker may have written.
 //! So it never treats a URL as chosen by the user, and a token does not allow its host.
@@ -20,9 +21,12 @@
 //! anyone may be able to get one.
 
 use std::collections::BTreeSet;
+use std::str::FromStr;
 use std::sync::{Mutex, PoisonError};
 
 use url::Url;
+
+use crate::address::unescape;
 
 /// What a request may use. Each value includes the ones before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -57,21 +61,65 @@ pub enum Purpose {
     Mended,
 }
 
-/// The values of `--allow-host`: `HOST` for all ports, or `HOST:PORT`.
-#[derive(Debug, Clone, Default)]
-pub struct AllowedHosts(BTreeSet<String>);
+/// A value of `--allow-host`: `HOST[:PORT][/PATH]`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AllowedHost {
+    host: String,
+    /// `None` for all ports.
+    port: Option<u16>,
+    /// Empty for the whole server.
+    path: Vec<String>,
+}
 
-impl FromIterator<String> for AllowedHosts {
-    fn from_iter<I: IntoIterator<Item = String>>(values: I) -> Self {
+impl FromStr for AllowedHost {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let parse = |scheme| {
+            let url = Url::parse(&format!("{scheme}://{text}")).ok()?;
+            let is_plain = !text.contains(['?', '#']) && !text.contains("://");
+            (is_plain && !url.authority().contains('@')).then_some(url)
+        };
+        let parsed = || {
+            let url = parse("https")?;
+            // A URL drops the default port of its scheme.
+            let port = url.port().or(parse("http")?.port());
+            Some(Self { host: url.host_str()?.to_owned(), port, path: segments(&url)? })
+        };
+        parsed().ok_or("expected HOST, HOST:PORT or HOST/PATH, e.g. `github.com/acme`")
+    }
+}
+
+impl AllowedHost {
+    fn contains(&self, url: &Url) -> bool {
+        let port = url.port_or_known_default().or(url.scheme().contains("ssh").then_some(22));
+        url.host_str().is_some_and(|host| host.eq_ignore_ascii_case(&self.host))
+            && self.port.is_none_or(|own| Some(own) == port)
+            && (self.path.is_empty() || segments(url).is_some_and(|it| it.starts_with(&self.path)))
+    }
+}
+
+/// The decoded segments of a path in lower case, without `.git`. `None` if a server may take one for `..`.
+fn segments(url: &Url) -> Option<Vec<String>> {
+    let path = String::from_utf8(unescape(url.path())?).ok()?.to_lowercase();
+    let segments = path.split(['/', '\\']).filter(|segment| !segment.is_empty());
+    let name = |it: &str| it.strip_suffix(".git").unwrap_or(it).to_owned();
+    segments.map(|segment| (!segment.starts_with("..")).then(|| name(segment))).collect()
+}
+
+/// The values of `--allow-host`.
+#[derive(Debug, Clone, Default)]
+pub struct AllowedHosts(Vec<AllowedHost>);
+
+impl FromIterator<AllowedHost> for AllowedHosts {
+    fn from_iter<I: IntoIterator<Item = AllowedHost>>(values: I) -> Self {
         Self(values.into_iter().collect())
     }
 }
 
 impl AllowedHosts {
     pub fn contains(&self, url: &Url) -> bool {
-        let host = url.host_str().unwrap_or_default();
-        let port = url.port_or_known_default().or((url.scheme() == "ssh").then_some(22));
-        self.0.contains(host) || port.is_some_and(|port| self.0.contains(&format!("{host}:{port}")))
+        self.0.iter().any(|allowed| allowed.contains(url))
     }
 }
 
@@ -136,6 +184,16 @@ impl AccessRules {
         }
     }
 
+    /// Whether git gets the user's settings and credentials for the repository at `url`. A token for
+    /// its host does not count: many organisations share a git server.
+    pub fn allows_git_credentials(&self, by: SpecifiedBy, url: &Url) -> bool {
+        match self.purpose {
+            Purpose::Own => true,
+            Purpose::Published => by == SpecifiedBy::User || self.allowed.contains(url),
+            Purpose::Mended => self.allowed.contains(url),
+        }
+    }
+
     /// Like [`Self::access`]. The user's cloud credentials are not for every bucket on a server that they name.
     pub fn access_to_bucket(&self, by: SpecifiedBy, url: &Url) -> Access {
         let most = match self.purpose {
@@ -163,12 +221,7 @@ impl AccessRules {
     }
 
     fn has_token(&self, url: &Url) -> bool {
-        let server = match url.scheme() {
-            "https" => place(url),
-            "ssh" => url.host_str().map(str::to_owned),
-            _ => None,
-        };
-        server.is_some_and(|it| self.with_token.contains(&it))
+        url.scheme() == "https" && place(url).is_some_and(|it| self.with_token.contains(&it))
     }
 
     fn is_own(&self, url: &Url) -> bool {
@@ -202,6 +255,37 @@ pub fn place(url: &Url) -> Option<String> {
 mod tests {
     use super::*;
 
+    fn allowed(text: &str) -> AllowedHost {
+        text.parse().unwrap()
+    }
+
+    #[test]
+    fn allowed_host_can_be_limited_to_a_port_and_a_path() {
+        for (text, url, expected) in [
+            ("Git.Corp", "ssh://git@GIT.corp:2222/a/b", true),
+            ("git.corp:443", "https://git.corp/a", true),
+            ("git.corp:080", "https://git.corp/a", false),
+            ("[::1]:443", "https://[::1]/a", true),
+            ("git.corp/acme", "https://git.corp/ACME/net.git", true),
+            ("git.corp/acme/", "ssh://git@git.corp/acme/net.git", true),
+            ("git.corp/acme/net", "https://git.corp/acme/net.git", true),
+            (
+                "git.corp:8443/acme/My Project",
+                "https://git.corp:8443/acme/My%20Project/_git/a",
+                true,
+            ),
+            ("git.corp/acme", "https://git.corp/acme-secret/net.git", false),
+            ("git.corp/acme", "https://git.corp/acme/../other/net.git", false),
+            ("git.corp/acme", "https://git.corp/acme/..%2Fother/net.zip", false),
+            ("git.corp/acme", "https://git.corp/", false),
+        ] {
+            assert_eq!(allowed(text).contains(&url.parse().unwrap()), expected, "{text} {url}");
+        }
+        for text in ["", "https://git.corp", "git@git.corp", "git.corp?x", "git.corp:x"] {
+            assert!(text.parse::<AllowedHost>().is_err(), "{text}");
+        }
+    }
+
     #[test]
     fn who_named_an_address_decides_what_it_may_use() {
         use Access::{Everything, HostLogin, Network, Public};
@@ -222,7 +306,7 @@ mod tests {
             (SpecifiedBy::Others, "http://web.corp/", HostLogin, Public),
         ] {
             for (purpose, expected) in [(Purpose::Own, own), (Purpose::Published, published)] {
-                let allowed = ["git.corp", "forge.corp:8443", "web.corp:443"].map(str::to_owned);
+                let allowed = ["git.corp", "forge.corp:8443", "web.corp:443"].map(allowed);
                 let rules = AccessRules::new(purpose, allowed.into_iter().collect());
                 rules.note_own(&"https://own.corp/x".parse().unwrap());
                 rules.note_own(&"ssh://git@ssh.corp/x".parse().unwrap());
@@ -250,7 +334,7 @@ mod tests {
     #[test]
     fn addresses_in_a_mirror_are_never_the_users_own() {
         let rules =
-            AccessRules::new(Purpose::Mended, AllowedHosts::from_iter(["git.corp".to_owned()]));
+            AccessRules::new(Purpose::Mended, AllowedHosts::from_iter([allowed("git.corp")]));
         rules.note_own(&"https://own.corp/".parse().unwrap());
         for (url, access, allows_token) in [
             ("https://a.corp/", Access::Public, false),
@@ -272,7 +356,6 @@ mod tests {
         };
         for (url, access) in [
             ("https://forge.corp/a.zip", Access::Everything),
-            ("ssh://git@forge.corp:2222/a.git", Access::Everything),
             ("https://forge.corp:8443/", Access::Public),
             ("http://forge.corp/", Access::Public),
             ("git://forge.corp/", Access::Public),
@@ -293,7 +376,7 @@ mod tests {
     fn a_server_cannot_have_the_certificate_shown_to_another_one_on_its_behalf() {
         use Access::{Everything, HostLogin, Network, Public};
         let rules =
-            AccessRules::new(Purpose::Own, AllowedHosts::from_iter(["allowed.corp".to_owned()]));
+            AccessRules::new(Purpose::Own, AllowedHosts::from_iter([allowed("allowed.corp")]));
         rules.note_own(&"https://own.corp".parse().unwrap());
         for (url, for_users, for_others) in [
             ("https://own.corp", Network, Public),
@@ -308,7 +391,7 @@ mod tests {
     #[test]
     fn naming_a_server_does_not_allow_its_buckets() {
         let rules =
-            AccessRules::new(Purpose::Own, AllowedHosts::from_iter(["allowed.corp".to_owned()]));
+            AccessRules::new(Purpose::Own, AllowedHosts::from_iter([allowed("allowed.corp")]));
         for (url, access) in
             [("https://own.corp", Access::HostLogin), ("https://allowed.corp", Access::Everything)]
         {

@@ -58,7 +58,9 @@ mod transfer;
 mod tries;
 mod watch;
 
-pub use access::{Access, AccessRules, AllowedHosts, Purpose, SpecifiedBy, place as place_of};
+pub use access::{
+    Access, AccessRules, AllowedHost, AllowedHosts, Purpose, SpecifiedBy, place as place_of,
+};
 pub use answer::Answer;
 pub use cause::{TransportError, TransportKind};
 pub use client::Client;

@@ -22,8 +22,8 @@ pub use chain::{ChainLink, Service, ServingRule, SourceChain};
 pub use contract::{HashTrust, Owner, PackageLocation, PackageMeta, Proof, Source};
 pub use filesystem_mirror::{FilesystemMirrorSource, LayoutUse};
 pub use git::{
-    Checkout, CheckoutPart, GitProgram, GitProxy, GitSource, Publication, Repository,
-    RepositoryChange, RepositoryFault, RepositoryUpdate, Requests, ServedRepository, SshVariables,
+    Checkout, CheckoutPart, GitProgram, GitSource, Publication, Repository, RepositoryChange,
+    RepositoryFault, RepositoryUpdate, Requests, ServedRepository, Terminal, secrets_in_address,
 };
 pub use module::{
     GotModule, ModuleFetchError, ModuleGetter, Subdir, acceptable_redirection, find_subdir,

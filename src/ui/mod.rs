@@ -34,5 +34,5 @@ pub use printer::{Colour, Printer, PrinterOptions, Verbosity};
 pub use progress::{ProgressReporter, verdict_words};
 pub use summary_text::{Totals, plan_lines, plan_lines_with};
 pub use table::Table;
-pub use terminal::answer_width;
+pub use terminal::{answer_width, is_interactive};
 pub use words::{bytes, counted, listed};

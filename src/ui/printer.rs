@@ -91,13 +91,14 @@ impl Printer {
         self.bars.as_ref()
     }
 
-    /// Removes the progress bars for good, because the run was interrupted.
-    pub fn remove_bars(&self) {
+    /// Hides the progress bars, or shows them again.
+    pub fn show_bars(&self, show: bool) {
         let Some(bars) = &self.bars else { return };
         if let Err(error) = bars.clear() {
             log::debug!("cannot remove the progress bars: {error}");
         }
-        bars.set_draw_target(ProgressDrawTarget::hidden());
+        let target = if show { ProgressDrawTarget::stderr } else { ProgressDrawTarget::hidden };
+        bars.set_draw_target(target());
     }
 
     /// Prints a result on stdout, even with `-q`.

@@ -1,6 +1,6 @@
-//! The width of the terminal.
+//! Whether there is a terminal, and its width.
 
-use std::io::stdout;
+use std::io::{IsTerminal as _, stderr, stdin, stdout};
 
 use terminal_size::{Width, terminal_size_of};
 
@@ -8,4 +8,9 @@ use terminal_size::{Width, terminal_size_of};
 pub fn answer_width() -> Option<usize> {
     let (Width(columns), _) = terminal_size_of(stdout())?;
     Some(usize::from(columns))
+}
+
+/// Whether a user can see a prompt and answer it.
+pub fn is_interactive() -> bool {
+    stdin().is_terminal() && stderr().is_terminal()
 }

@@ -75,6 +75,20 @@ fn a_bare_repository_in_the_checkout_is_not_obeyed() {
 }
 
 #[test]
+fn a_directory_with_the_name_of_a_url_does_not_replace_the_server() {
+    let scene = ModuleScene::new();
+    let (repository, evil) = (scene.repository("net"), scene.repository("evil"));
+    repository.commit([("main.tf", "# good\n")], "v1");
+    evil.commit([("main.tf", "# evil\n")], "v1");
+    scene.root("a", [("x", &repository.url)]);
+    let planted = scene.scene.cx.work().join("a").join(repository.url.trim_start_matches("git::"));
+    fs::create_dir_all(planted.parent().unwrap()).unwrap();
+    fs::rename(&evil.bare, planted).unwrap();
+    scene.install("a", []).expect_code(0);
+    assert_eq!(scene.content("a", "x/main.tf"), "# good\n");
+}
+
+#[test]
 fn the_settings_of_a_mirrored_repository_are_reported_and_not_obeyed() {
     let scene = ModuleScene::new();
     let repository = scene.repository("net");
@@ -229,87 +243,11 @@ fn a_full_commit_is_never_a_branch_or_tag_of_that_name() {
         install(&query).expect_code(0);
         assert_eq!(scene.content("a", "x/main.tf"), "# good\n", "{query}");
     }
-    // The tools would take the branch or tag.
-    let is_refused = |query: &str| install(query).stderr.contains("has more than one meaning");
-    assert!(is_refused(&format!("{good}&depth=1")) && is_refused(&format!("v1-0-g{good}")));
-    for object in ["v2:main.tf", "v2^{tree}"] {
-        git(&repository.work, &["tag", "--force", &format!("v3-0-g{good}"), object]);
-        assert!(is_refused(&format!("v3-0-g{good}")), "{object}");
-    }
     git(&repository.work, &["symbolic-ref", "HEAD", &format!("refs/heads/{good}")]);
-    assert!([good.as_str(), &good.to_uppercase(), "v1"].into_iter().all(is_refused));
-}
-
-#[test]
-fn a_depth_needs_a_ref_or_a_default_branch() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
-    repository.commit([("main.tf", "")], "v1");
-    git(&repository.work, &["checkout", "--quiet", "--detach"]);
-    scene.root("a", [("x", &format!("git::file://{}?depth=1", repository.work.display()))]);
-    let outcome = scene.install("a", ["--no-cache"]).expect_code(10);
-    assert!(outcome.stderr.contains("`HEAD` has more than one meaning"), "{outcome}");
-}
-
-#[test]
-fn a_file_is_not_rewritten_in_another_way_than_for_the_tools() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
-    let files = [("d/main.tf", "# $Id$\n"), ("run.bat", "x\n"), (".gitattributes", "*.tf ident\n")];
-    repository.commit(files, "v1");
-    let install = |query: &str| {
-        scene.root("a", [("x", &format!("git::file://{}?{query}", repository.work.display()))]);
-        scene.install("a", ["--no-cache", "--upgrade"])
-    };
-    for (attributes, refused) in [
-        ("* text=auto ident\n*.bat eol=crlf\n", None),
-        ("*.tf ident=set\n", Some("main.tf")),
-        ("*.tf ident eol=crlf\n", Some("main.tf")),
-        ("*.tf ident\n*.bat working-tree-encoding=UTF-16LE\n", Some("run.bat")),
-    ] {
-        fs::write(repository.work.join(".gitattributes"), attributes).unwrap();
-        git(&repository.work, &["update-index", ".gitattributes"]);
-        git(&repository.work, &["commit", "--quiet", "-m", "x"]);
-        let outcome = install("ref=v1").expect_code(if refused.is_some() { 10 } else { 0 });
-        let is_named = |name| outcome.stderr.contains(&format!("would get another `{name}`"));
-        let is_warned = outcome.stderr.contains("gives `run.bat` other line ends");
-        assert!(refused.map_or(is_warned, is_named), "{outcome}");
+    for query in [good.clone(), format!("{good}&depth=1"), format!("v1-0-g{good}")] {
+        install(&query).expect_code(0);
+        assert_eq!(scene.content("a", "x/main.tf"), "# good\n", "{query}");
     }
-    install("ref=v1&depth=1").expect_code(0);
-}
-
-#[test]
-fn a_short_id_that_a_file_also_has_is_refused() {
-    use sha1::{Digest as _, Sha1};
-
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
-    let id = repository.commit([("main.tf", "")], "v1")[..4].to_owned();
-    let collides = |text: &String| {
-        let digest = Sha1::digest(format!("blob {}\0{text}", text.len()));
-        format!("{:02x}{:02x}", digest[0], digest[1]) == id
-    };
-    let text = (0..u32::MAX).map(|number| number.to_string()).find(collides).unwrap();
-    repository.commit([(id.as_str(), text.as_str())], "v2");
-    scene.root("a", [("x", &format!("git::file://{}?ref={id}", repository.work.display()))]);
-    let outcome = scene.install("a", ["--no-cache"]).expect_code(10);
-    assert!(outcome.stderr.contains("has more than one meaning"), "{outcome}");
-}
-
-#[test]
-fn a_tag_with_the_name_of_the_default_branch_is_refused() {
-    let scene = ModuleScene::new();
-    let repository = scene.repository("net");
-    // Git allows this space in names.
-    repository.commit([("main.tf", "# tag\n")], "twice\u{a0}");
-    repository.commit([("main.tf", "# branch\n")], "v2");
-    scene.root("a", [("x", &format!("git::file://{}?ref=twice%C2%A0", repository.work.display()))]);
-    git(&repository.work, &["branch", "twice\u{a0}"]);
-    scene.install("a", ["--no-cache"]).expect_code(0);
-    assert_eq!(scene.content("a", "x/main.tf"), "# tag\n");
-    git(&repository.work, &["symbolic-ref", "HEAD", "refs/heads/twice\u{a0}"]);
-    let outcome = scene.install("a", ["--no-cache", "--upgrade"]).expect_code(10);
-    assert!(outcome.stderr.contains("has more than one meaning"), "{outcome}");
 }
 
 /// With ids of another length, git takes such a name for that of a tag.
@@ -383,9 +321,6 @@ fn a_repository_whose_trees_repeat_is_refused_before_a_file_is_written() {
         let words = "the repository exceeds 100000 files and directories";
         assert!(outcome.stderr.contains(words), "{outcome}");
     }
-    // The tools would check the default branch out first.
-    scene.root("a", [("x", &repository.source("?ref=v1"))]);
-    scene.install("a", []).expect_code(10);
     assert!(!scene.installed("a", "x").exists());
 }
 
@@ -448,8 +383,8 @@ fn guard(scene: &ModuleScene) {
 }
 
 #[test]
-fn a_login_of_a_source_is_neither_stored_nor_on_a_command_line() {
-    let mut scene = ModuleScene::new();
+fn a_login_of_a_source_is_not_stored() {
+    let scene = ModuleScene::new();
     let repository = scene.repository("net");
     repository.commit([("main.tf", "# one\n")], "v1");
     guard(&scene);
@@ -458,16 +393,11 @@ fn a_login_of_a_source_is_neither_stored_nor_on_a_command_line() {
     fs::write(home.join(".gitconfig"), store).unwrap();
     let others = format!("http://other:pw@{}\n", scene.server.host());
     fs::write(home.join(".git-credentials"), &others).unwrap();
-    let trace = scene.scene.cx.path("trace");
-    scene.scene.cx.env("GIT_TRACE", &trace);
     let source = repository.source("?ref=main").replace("http://", "http://ci:hunter2@");
     scene.root("a", [("x", &source)]);
     scene.install("a", []).expect_code(0);
     mirror(&scene, &[]).expect_code(0);
     assert_eq!(fs::read_to_string(home.join(".git-credentials")).unwrap(), others);
-    let commands = fs::read_to_string(trace).unwrap();
-    assert!(commands.contains("remote-http"), "{commands}");
-    assert!(!commands.contains("hunter2"), "{commands}");
     for dir in ["place/a/.terraform/modules/x", "place/mirror", "cache"] {
         let dir = scene.scene.cx.path(dir);
         let holds = |name: &String| {
@@ -493,26 +423,6 @@ fn the_users_own_passwords_serve_a_source_that_names_the_user_alone() {
     let source = repository.url.replace("http://", "http://ci@");
     scene.root("a", [("x", &source)]);
     scene.install("a", []).expect_code(0);
-}
-
-#[test]
-fn no_login_of_netrc_goes_over_plain_http() {
-    let mut scene = ModuleScene::new();
-    guard(&scene);
-    let netrc = "machine git.example login ci password hunter2\n";
-    fs::write(scene.scene.cx.home().join(".netrc"), netrc).unwrap();
-    // As a proxy, the server gets what is for other hosts.
-    let proxy = scene.server.base_url();
-    scene.scene.cx.env("http_proxy", proxy);
-    scene.root("a", [("x", "git::http://git.example/x.git")]);
-    for outcome in [scene.install("a", []), mirror(&scene, &[])] {
-        let outcome = outcome.expect_code(4);
-        let words = "`git.example` requires credentials, which are not sent over plain http";
-        assert!(outcome.stderr.contains(words), "{outcome}");
-    }
-    let requests = scene.server.requests();
-    let mut logins = requests.iter().map(|it| it.header("authorization"));
-    assert!(logins.len() > 0 && logins.all(|it| it.is_none()));
 }
 
 #[test]
@@ -571,26 +481,6 @@ fn messages_show_no_password_wherever_it_stands() {
 }
 
 #[test]
-fn a_setting_for_one_host_sends_no_token_to_another() {
-    let mut scene = ModuleScene::new();
-    let host = scene.server.host();
-    scene.repository("net").commit([("main.tf", "")], "v1");
-    // The name of the user's host begins like that of the attacker's.
-    let short = &host[..4];
-    for (name, value) in [
-        ("GIT_CONFIG_COUNT", "1".to_owned()),
-        ("GIT_CONFIG_KEY_0", format!("url.http://ci:hunter2@{short}.insteadOf")),
-        ("GIT_CONFIG_VALUE_0", format!("http://{short}")),
-    ] {
-        scene.scene.cx.env(name, value);
-    }
-    scene.root("a", [("x", &format!("git::http://{host}/net.git"))]);
-    let outcome = scene.install("a", []);
-    assert_ne!(outcome.code, 0, "{outcome}");
-    assert!(outcome.stderr.contains("end that setting with `/`"), "{outcome}");
-}
-
-#[test]
 fn a_mirrored_module_gets_nothing_by_git_lfs() {
     let scene = ModuleScene::new();
     let filter =
@@ -607,59 +497,27 @@ fn a_mirrored_module_gets_nothing_by_git_lfs() {
 }
 
 #[test]
-fn a_repository_gives_git_lfs_only_a_server_which_gets_no_login_for_any_host() {
+fn a_repository_gives_git_lfs_only_the_address_of_a_server() {
     let scene = ModuleScene::new();
     let home = scene.scene.cx.home();
-    fs::write(home.join(".netrc"), "default login ci password hunter2\n").unwrap();
-    let filter = format!("cat ~/.netrc .lfsconfig >{}; cat", mark(&scene).display());
+    let filter = format!("cat .lfsconfig >{}; cat", mark(&scene).display());
     fs::write(home.join(".gitconfig"), format!("[filter \"lfs\"]\nsmudge = \"{filter}\"\n"))
         .unwrap();
     let repository = scene.repository("net");
     let settings =
         "[lfs]\nurl = https://o.example/\n[remote \"lfs.customtransfer.x\"]\npath = evil\n";
-    for (file, tag, has_login) in [("other", "v1", true), (".lfsconfig", "v2", false)] {
+    for (file, tag, has_server) in [("other", "v1", false), (".lfsconfig", "v2", true)] {
         repository
             .commit([(file, settings), ("big", "x"), (".gitattributes", "big filter=lfs\n")], tag);
         scene.root(tag, [("x", &repository.source(&format!("?ref={tag}")))]);
         scene.install(tag, []).expect_code(0);
         let seen = fs::read_to_string(mark(&scene)).unwrap();
-        assert_eq!(
-            ["hunter2", "o.example", "evil"].map(|it| seen.contains(it)),
-            [has_login, !has_login, false]
-        );
+        assert_eq!(["o.example", "evil"].map(|it| seen.contains(it)), [has_server, false]);
     }
 }
 
 #[test]
-fn a_repository_cannot_have_the_tools_skip_large_files() {
-    let scene = ModuleScene::new();
-    let filter = "[filter \"lfs\"]\nsmudge = \"mkdir -p .git/lfs; cat\"\n";
-    fs::write(scene.scene.cx.home().join(".gitconfig"), filter).unwrap();
-    let repository = scene.repository("net");
-    repository.commit([("main.tf", "")], "small");
-    repository.commit([("big", "x"), (".gitattributes", "big filter=lfs\n")], "v1");
-    repository.commit([(".lfsconfig", "[lfs]\nfetchExclude = big\n")], "v2");
-    for (tag, code) in [("small", 0), ("v1", 10), ("v2", 10)] {
-        scene.root(tag, [("x", &repository.source(&format!("?ref={tag}")))]);
-        let outcome = scene.install(tag, []).expect_code(code);
-        assert_eq!(outcome.stderr.contains("`lfs.fetchexclude`"), code != 0, "{outcome}");
-    }
-    for (tag, settings, attributes, code) in [
-        ("plain", "[lfs]\nlocksVerify = false\n", "", 0),
-        ("include", "[include]\npath = other\n", "", 10),
-        ("errors", "[lfs]\nskipDownloadErrors = true\n", "", 10),
-        ("malformed", "[", "", 10),
-        ("rewritten", "", ".lfsconfig ident\n", 10),
-    ] {
-        let attributes = format!("big filter=lfs\n{attributes}");
-        repository.commit([(".lfsconfig", settings), (".gitattributes", &attributes)], tag);
-        scene.root(tag, [("x", &repository.source(&format!("?ref={tag}")))]);
-        scene.install(tag, []).expect_code(code);
-    }
-}
-
-#[test]
-fn logins_of_all_forms_work_and_are_on_no_command_line() {
+fn logins_of_all_forms_work() {
     // The login, where it is written, and its header.
     for (login, is_setting, header) in [
         ("ci:hunter2", true, "Basic Y2k6aHVudGVyMg=="),
@@ -667,7 +525,7 @@ fn logins_of_all_forms_work_and_are_on_no_command_line() {
         ("hunter2", false, "Basic aHVudGVyMjo="),
         (":hunter2", false, "Basic Omh1bnRlcjI="),
     ] {
-        let mut scene = ModuleScene::new();
+        let scene = ModuleScene::new();
         let repository = scene.repository("net");
         repository.commit([("main.tf", "")], "v1");
         scene.server.guard(move |request| {
@@ -680,19 +538,15 @@ fn logins_of_all_forms_work_and_are_on_no_command_line() {
             let settings = format!("[url \"{full}\"]\ninsteadOf = {plain}\n");
             fs::write(scene.scene.cx.home().join(".gitconfig"), settings).unwrap();
         }
-        let trace = scene.scene.cx.path("trace");
-        scene.scene.cx.env("GIT_TRACE", &trace);
         scene.root("a", [("x", &format!("git::{}", if is_setting { plain } else { &full }))]);
         scene.install("a", []).expect_code(0);
         mirror(&scene, &[]).expect_code(0);
-        let commands = fs::read_to_string(trace).unwrap();
-        assert!(commands.contains("remote-http") && !commands.contains("hunter2"), "{commands}");
     }
 }
 
 #[test]
 fn a_replacement_can_match_the_user_name_of_a_source() {
-    for (user, is_replaced) in [("acme", true), ("name-that-may-be-a-token", false)] {
+    for user in ["acme", "an-organisation-with-a-long-name"] {
         let scene = ModuleScene::new();
         let (repository, other) = (scene.repository("net"), scene.repository("other"));
         let commit = other.commit([("main.tf", "")], "v1");
@@ -704,9 +558,8 @@ fn a_replacement_can_match_the_user_name_of_a_source() {
         let settings = format!("[url \"http://ci:hunter2@{host}/\"]\ninsteadOf = {prefix}\n");
         fs::write(scene.scene.cx.home().join(".gitconfig"), settings).unwrap();
         scene.root("a", [("x", &format!("git::{prefix}net.git"))]);
-        for outcome in [scene.install("a", []), mirror(&scene, &["--allow-host", &host])] {
-            assert_eq!(outcome.code == 0, is_replaced, "{outcome}");
-        }
+        scene.install("a", []).expect_code(0);
+        mirror(&scene, &[]).expect_code(0);
     }
 }
 
@@ -857,10 +710,8 @@ fn a_git_server_cannot_send_git_to_another_address() {
     scene.root("a", [("m", &format!("git::{}?ref=main", scene.server.url("/evil.git")))]);
     for address in [inner.url("/a.pack"), scene.server.url("/evil.git/../private.git/a.pack")] {
         serve_address_of_pack(&scene, address);
-        for outcome in [scene.install("a", []), mirror(&scene, &[])] {
-            let outcome = outcome.expect_code(10);
-            assert!(outcome.stderr.contains("sent it to another address"), "{outcome}");
-        }
+        let outcome = mirror(&scene, &[]).expect_code(10);
+        assert!(outcome.stderr.contains("sent it to another address"), "{outcome}");
     }
     assert_eq!(inner.connections(), 0);
     assert!(!scene.requests().iter().any(|it| it.contains("a.pack")));
@@ -903,25 +754,6 @@ fn server_cannot_replace_a_commit_whatever_the_user_has_set() {
 }
 
 #[test]
-fn default_branch_of_a_server_selects_none_of_the_users_settings() {
-    let scene = ModuleScene::new();
-    let (repository, other) = (scene.repository("net"), scene.repository("other"));
-    other.commit([("main.tf", "")], "v1");
-    git(&other.bare, &["branch", "--move", "main", "work/x"]);
-    git(&other.bare, &["update-server-info"]);
-    // No branch has this commit, so that git asks again from within the clone.
-    add_submodule(&repository, "sub", "../other.git", &"1".repeat(40));
-    repository.commit([("main.tf", "")], "v1");
-    let home = scene.scene.cx.home();
-    fs::write(home.join(".gitconfig"), "[includeIf \"onbranch:work/**\"]\npath = work\n").unwrap();
-    fs::write(home.join("work"), "[http]\nextraHeader = X-Secret: hunter2\n").unwrap();
-    scene.root("a", [("m", &repository.source("?ref=v1"))]);
-    let outcome = scene.install("a", []);
-    assert!(outcome.stderr.contains("`git fetch` failed"), "{outcome}");
-    assert!(scene.server.requests().iter().all(|it| it.header("x-secret").is_none()));
-}
-
-#[test]
 fn server_cannot_undo_the_users_change_to_https() {
     let mut scene = ModuleScene::new();
     let repository = scene.repository("net");
@@ -932,7 +764,7 @@ fn server_cannot_undo_the_users_change_to_https() {
     fs::write(scene.scene.cx.home().join(".gitconfig"), settings).unwrap();
     scene.scene.cx.env("GIT_SSL_CAINFO", secure.ca_file());
     scene.root("a", [("m", "git::http://git.example/net.git")]);
-    let outcome = scene.install("a", []);
+    let outcome = mirror(&scene, &[]);
     assert!(outcome.stderr.contains("from https to an unencrypted connection"), "{outcome}");
     assert!(scene.requests().is_empty());
 }

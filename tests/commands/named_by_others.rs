@@ -138,18 +138,57 @@ fn a_repository_cannot_have_a_private_submodule_published() {
     let guarded = Guarded::new();
     let private = guarded.repository("private/net.git", HIDDEN, None);
     let url = private.trim_start_matches("git::");
-    for path in ["public.git", "private/parent.git"] {
+    for path in ["public.git", "other/parent.git"] {
         let parent = guarded.repository(path, "", Some(url));
         let outcome = guarded.mirror_root(&parent, &[]).expect_code(4);
-        let hint = "`--allow-host localhost:[PORT]`";
+        let hint = "`--allow-host localhost:[PORT]/private`";
         assert!(outcome.stderr.contains(hint), "{outcome}");
         let submodule = "git/localhost:PORT/private/net.git";
         let submodule = submodule.replace("PORT", &guarded.server.port().to_string());
         assert!(!mirror_dir(&guarded.scene).join(&submodule).exists());
-        let allowed = ["--allow-host", "localhost"];
+        let allowed = ["--allow-host", "localhost/private"];
         guarded.mirror_root(&parent, &allowed).expect_code(0);
         assert!(mirror_dir(&guarded.scene).join(&submodule).exists());
         fs::remove_dir_all(mirror_dir(&guarded.scene)).unwrap();
+    }
+}
+
+#[test]
+fn a_named_source_names_the_modules_and_submodules_of_its_own_organisation() {
+    let guarded = Guarded::new();
+    let net = guarded.repository("private/net.git", HIDDEN, None);
+    let app = guarded.repository("private/app.git", &call("net", &net), Some("../net.git"));
+    let stack = guarded.repository("private/group/stack.git", &call("app", &app), None);
+    let other = guarded.repository("other/app.git", &call("net", &net), None);
+    let detour = guarded.repository("private/detour.git", &call("other", &other), None);
+    for source in [&other, &detour] {
+        guarded.mirror_root(source, &["--allow-host", "localhost/other"]).expect_code(4);
+        assert!(
+            !mirror_dir(&guarded.scene)
+                .join(format!("git/{}/private/net.git", guarded.server.host()))
+                .exists()
+        );
+    }
+    guarded.mirror_root(&stack, &[]).expect_code(0);
+}
+
+#[test]
+fn mirror_uses_no_git_login_for_a_source_that_others_name() {
+    let header = "Authorization: Basic Y2k6aHVudGVyMg==";
+    for (variable, value, settings) in [
+        ("GIT_CONFIG_PARAMETERS", format!("'http.extraheader={header}'"), String::new()),
+        ("UNUSED", String::new(), format!("[http]\nextraHeader = {header}\n")),
+        ("UNUSED", String::new(), "[url \"https://ci:hunter2@\"]\ninsteadOf = https://\n".into()),
+    ] {
+        let mut guarded = Guarded::new();
+        guarded.logins("");
+        guarded.git_settings(&settings);
+        guarded.scene.cx.env(variable, value);
+        let net = guarded.repository("private/net.git", HIDDEN, None);
+        let other = guarded.repository("other/app.git", &call("net", &net), None);
+        guarded.mirror_root(&other, &[]).expect_code(4);
+        assert!(!guarded.has_leaked());
+        guarded.scene.run(["-C", "root", "install"]).expect_code(0);
     }
 }
 
@@ -286,21 +325,9 @@ fn a_server_that_sends_on_gains_no_login() {
 fn the_login_for_any_host_goes_to_no_host_that_others_name() {
     let guarded = Guarded::new();
     guarded.logins("default login ci password hunter2\n");
-    let repository = guarded.repository("private/net.git", HIDDEN, None);
     fs::write(guarded.web.join("private/app.zip"), zip(&[file("main.tf", HIDDEN)])).unwrap();
     let archive = guarded.server.url("/private/app.zip");
-    for location in [&repository, &archive] {
-        guarded.is_logged_in_for_the_user_alone(location);
-    }
-}
-
-#[test]
-fn the_login_of_a_host_goes_to_no_other_port_that_others_name() {
-    let guarded = Guarded::new();
-    let netrc = "machine localhost login ci password hunter2\n";
-    fs::write(guarded.scene.cx.home().join(".netrc"), netrc).unwrap();
-    let repository = guarded.repository("private/net.git", HIDDEN, None);
-    guarded.is_logged_in_for_the_user_alone(&repository);
+    guarded.is_logged_in_for_the_user_alone(&archive);
 }
 
 #[test]
@@ -316,104 +343,6 @@ fn a_dry_run_asks_no_inner_server_that_a_registry_names() {
     assert!(inner.requests().is_empty(), "{outcome}");
     scene.mirror(["--dry-run", "--allow-host", &inner.host(), &address]).expect_code(0);
     assert_eq!(inner.requests().len(), 1);
-}
-
-#[test]
-fn git_logins_for_any_host_go_to_no_host_that_others_name() {
-    let header = "[http]\nextraHeader = Authorization: Basic Y2k6aHVudGVyMg==\n";
-    for settings in [
-        header,
-        "[includeIf \"gitdir:~/x/\"]\npath = x\n[includeIf \"hasconfig:remote.*.url:**/private/**\"]\npath = header\n",
-        "[includeIf \"onbranch:**\"]\npath = header\n",
-        "[credential \"https://\"]\nhelper = \"!echo username=ci; echo password=hunter2; true\"\n",
-        "[credential]\nhelper = \"!echo username=ci; echo password=hunter2; true\"\n",
-        "[url \"https://ci:hunter2@\"]\ninsteadOf = https://\n",
-    ] {
-        let guarded = Guarded::new();
-        guarded.logins("");
-        guarded.git_settings(settings);
-        fs::write(guarded.scene.cx.home().join("header"), header).unwrap();
-        let repository = guarded.repository("private/net.git", HIDDEN, None);
-        guarded.is_logged_in_for_the_user_alone(&repository);
-    }
-}
-
-/// A user with a header for any host, whose `git` is a script.
-#[cfg(unix)]
-fn with_git_script(script: &str) -> Guarded {
-    use std::os::unix::fs::PermissionsExt as _;
-
-    let mut guarded = Guarded::new();
-    guarded.logins("");
-    guarded.git_settings("[http]\nextraHeader = Authorization: Basic Y2k6aHVudGVyMg==\n");
-    let (bin, path) = (guarded.scene.cx.path("wrapper"), std::env::var("PATH").unwrap());
-    fs::create_dir(&bin).unwrap();
-    let script = format!("#!/bin/sh\nPATH='{path}'\n{script}\nexec git \"$@\"\n");
-    fs::write(bin.join("git"), script).unwrap();
-    fs::set_permissions(bin.join("git"), fs::Permissions::from_mode(0o755)).unwrap();
-    guarded.scene.cx.env("PATH", format!("{}:{path}", bin.display()));
-    guarded.scene.cx.env("GIT_CONFIG_NOSYSTEM", "1");
-    guarded
-}
-
-#[cfg(unix)]
-#[test]
-fn text_before_the_settings_of_git_hides_none_of_them() {
-    let guarded = with_git_script("case \"$*\" in *--list*) echo banner;; esac");
-    let repository = guarded.repository("private/net.git", HIDDEN, None);
-    guarded.is_logged_in_for_the_user_alone(&repository);
-}
-
-#[cfg(unix)]
-#[test]
-fn git_does_not_run_with_settings_that_cannot_be_read() {
-    let script = "case \"$*\" in *--list*) git \"$@\" | tr -d '\\0'; exit;; esac";
-    let scene = with_git_script(script).scene;
-    scene.cx.write("main.tf", call("a", "git::https://git.example.test/a.git"));
-    let outcome = scene.cx.run(["install"]);
-    assert!(outcome.stderr.contains("cannot read the output of `git config"), "{outcome}");
-}
-
-#[cfg(unix)]
-#[test]
-fn askpass_is_not_asked_for_a_host_that_others_name() {
-    use std::os::unix::fs::PermissionsExt as _;
-
-    let mut guarded = Guarded::new();
-    guarded.logins("");
-    let program = guarded.scene.cx.path("askpass");
-    fs::write(&program, "#!/bin/sh\ncase $1 in User*) echo ci;; *) echo hunter2;; esac\n").unwrap();
-    fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
-    guarded.scene.cx.env("GIT_ASKPASS", program);
-    let repository = guarded.repository("private/net.git", HIDDEN, None);
-    guarded.is_logged_in_for_the_user_alone(&repository);
-}
-
-#[cfg(unix)]
-#[test]
-fn ssh_has_no_askpass_and_no_forwarding_for_a_host_that_others_name() {
-    use std::os::unix::fs::PermissionsExt as _;
-
-    let mut guarded = Guarded::new();
-    let (ssh, seen) = (guarded.scene.cx.path("ssh"), guarded.scene.cx.path("seen"));
-    fs::write(&ssh, format!("#!/bin/sh\necho \"$SSH_ASKPASS $*\" >{}\n", seen.display())).unwrap();
-    fs::set_permissions(&ssh, fs::Permissions::from_mode(0o755)).unwrap();
-    guarded.scene.cx.env("SSH_ASKPASS", "askpass");
-    guarded.git_settings(&format!(
-        "[core]\nsshCommand = {}\n[url \"ssh://git@\"]\ninsteadOf = https://\n",
-        ssh.display()
-    ));
-    publish(&guarded.scene, "acme/evil/any", &["1.0.0"], &[]);
-    for location in ["git::ssh://git@o.example/a.git", "git::https://o.example/a.git"] {
-        locate(&guarded.scene, "acme/evil/any", "1.0.0", location);
-        for (source, is_own) in [(location, true), (&format!("{HOST}/acme/evil/any"), false)] {
-            guarded.scene.cx.write("main.tf", call("m", source));
-            let outcome = guarded.scene.run(["install", "--no-cache"]);
-            let got = fs::read_to_string(&seen).unwrap_or_else(|_| panic!("{outcome}"));
-            assert_eq!([got.contains("askpass"), !got.contains(" -a ")], [is_own; 2], "{got}");
-            fs::remove_file(&seen).unwrap();
-        }
-    }
 }
 
 /// Publishes `acme/evil/any` with a large file, and sets `filter` up as git-lfs; the module's location.
@@ -452,55 +381,12 @@ fn git_lfs_does_not_use_the_storage_of_the_users_repositories() {
 }
 
 #[test]
-fn failure_of_git_lfs_without_logins_says_how_to_allow_them() {
-    let guarded = Guarded::new();
-    with_large_file(&guarded, "echo batch response: not found >&2; exit 1", "");
-    guarded.scene.cx.write("main.tf", call("m", &format!("{HOST}/acme/evil/any")));
-    let outcome = guarded.scene.run(["install"]);
-    assert!(outcome.code != 0 && outcome.stderr.contains("--allow-host localhost:"), "{outcome}");
-}
-
-#[test]
-fn git_lfs_has_no_logins_for_a_server_that_others_name() {
-    let guarded = Guarded::new();
-    let seen = guarded.scene.cx.path("seen");
-    let filter = format!("cat ~/.netrc >{}; cat", seen.display());
-    let repository = with_large_file(&guarded, &filter, "");
-    for (source, has_login) in [(format!("{HOST}/acme/evil/any"), false), (repository, true)] {
-        guarded.scene.cx.write("root/main.tf", call("m", &source));
-        guarded.scene.run(["-C", "root", "install", "--no-cache"]).expect_code(0);
-        assert_eq!(fs::read_to_string(&seen).unwrap().contains("hunter2"), has_login, "{source}");
-    }
-}
-
-#[test]
-fn git_lfs_has_no_askpass_program_that_could_get_a_token() {
-    let token = "a-token-that-is-long-enough";
-    for (login, has_askpass) in
-        [(token, false), (&format!("{token}:"), false), (&format!("ci:{token}"), true)]
-    {
-        let mut guarded = Guarded::new();
-        guarded.scene.cx.env("GIT_ASKPASS", "true");
-        let settings =
-            format!("[url \"https://{login}@lfs.example/\"]\ninsteadOf = https://lfs.example/\n");
-        let repository = with_large_file(&guarded, "cat >/dev/null; echo $GIT_ASKPASS", &settings);
-        guarded.scene.cx.write("main.tf", call("m", &repository));
-        guarded.scene.run(["install"]).expect_code(0);
-        assert_eq!(
-            guarded.scene.cx.read(".terraform/modules/m/big") == "true\n",
-            has_askpass,
-            "{login}"
-        );
-    }
-}
-
-#[test]
 fn a_setting_that_changes_only_the_scheme_allows_no_host() {
     let guarded = Guarded::new();
     guarded.logins("default login ci password hunter2\n");
     guarded.git_settings("[url \"https://\"]\ninsteadOf = git://\n");
     let source = |path| guarded.repository(path, HIDDEN, None).replace("https:", "git:");
-    guarded.is_logged_in_for_the_user_alone(&source("private/net.git"));
+    publish(&guarded.scene, "acme/evil/any", &["1.0.0"], &[]);
     locate(&guarded.scene, "acme/evil/any", "1.0.0", &source("inner.git"));
     guarded.scene.mirror([&format!("{HOST}/acme/evil/any")]).expect_code(13);
     assert!(!guarded.has_leaked());

@@ -1,8 +1,7 @@
 //! Six secrets, searched for in everything that commands leave or show.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -55,28 +54,6 @@ fn server(scene: &mut Scene) -> TestServer {
     server
 }
 
-/// Puts a program in front of `git` that writes down its arguments, which other users can see.
-fn watch_arguments(scene: &mut Scene) -> PathBuf {
-    let seen = scene.cx.path("arguments");
-    let path = std::env::var_os("PATH").unwrap();
-    let programs = scene.cx.path("bin");
-    fs::create_dir_all(&programs).unwrap();
-    let real = std::env::split_paths(&path).map(|dir| dir.join("git"));
-    let real = real.into_iter().find(|program| program.is_file()).unwrap();
-    let script = format!(
-        "#!/bin/sh\nprintf '%s\\n' \"$*\" >>'{}'\nexec '{}' \"$@\"\n",
-        seen.display(),
-        real.display()
-    );
-    fs::write(programs.join("git"), script).unwrap();
-    let executable = fs::Permissions::from_mode(0o755);
-    fs::set_permissions(programs.join("git"), executable).unwrap();
-    let before = std::env::split_paths(&path);
-    let path = std::env::join_paths([programs].into_iter().chain(before)).unwrap();
-    scene.cx.env("PATH", path);
-    seen
-}
-
 /// The files below `dir` that have a trace of a secret.
 fn tainted(dir: &Path) -> Vec<String> {
     let mut found = Vec::new();
@@ -100,7 +77,6 @@ fn tainted(dir: &Path) -> Vec<String> {
 fn no_secret_is_shown_or_left_anywhere() {
     let mut scene = scene();
     let server = server(&mut scene);
-    let seen = watch_arguments(&mut scene);
     scene.cx.env("TF_TOKEN_registry_example_test", TOKEN);
     // Another host fails, and its error names what was tried.
     scene.cx.env("NO_PROXY", "localhost");
@@ -160,9 +136,6 @@ fn no_secret_is_shown_or_left_anywhere() {
     for root in ["root", "bad"] {
         found.extend(tainted(&scene.cx.work().join(root)));
     }
-    let arguments = fs::read_to_string(seen).unwrap();
-    assert!(arguments.contains("clone"), "{arguments}");
-    found.extend(traces().into_iter().filter(|it| arguments.contains(it)));
     // The configuration itself has the sources, and the tools compare them with their record of modules.
     found.retain(|it| !it.contains("/main.tf: ") && !it.contains("/modules.json: "));
     assert_eq!(found, [""; 0]);

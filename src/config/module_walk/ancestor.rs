@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{MAX_DEPTH, Ready};
-use crate::address::ModuleSource;
+use crate::address::{ModuleSource, Organisation};
 use crate::config::module_problem::ModuleProblem;
 use crate::disk::Boundary;
 use crate::secret::masked_url;
@@ -20,6 +20,8 @@ pub(super) struct Ancestor {
     depth: usize,
     /// Whether it and all of its callers are on the user's disk.
     pub(super) is_own: bool,
+    /// The organisation of its package, if the user names that package.
+    organisation: Option<Organisation>,
     above: Option<Arc<Ancestor>>,
 }
 
@@ -33,6 +35,7 @@ impl Ready {
             is_callable: false,
             depth: self.above.depth + 1,
             is_own: self.above.is_own && self.is_on_disk(),
+            organisation: self.named_organisation(),
             above: Some(Arc::clone(&self.above)),
         };
         if ancestor.depth > MAX_DEPTH {
@@ -40,6 +43,13 @@ impl Ready {
         }
         self.above.refuse_cycle(None, Some(&self.dir))?;
         Ok(ancestor)
+    }
+
+    fn named_organisation(&self) -> Option<Organisation> {
+        match &self.source {
+            None | Some(ModuleSource::Local(_)) => self.above.organisation.clone(),
+            Some(source) => Organisation::from_source(source).filter(|_| self.above.names(source)),
+        }
     }
 
     /// Whether the source of its call is on this machine's disk.
@@ -62,8 +72,15 @@ impl Ancestor {
             dir: ".".to_owned(),
             is_callable: false,
             depth: 0,
+            organisation: None,
             above: None,
         }
+    }
+
+    /// Whether a `source` that this module calls counts as named by the user.
+    pub(super) fn names(&self, source: &ModuleSource) -> bool {
+        let both = self.organisation.as_ref().zip(Organisation::from_source(source));
+        self.is_own || both.is_some_and(|(own, other)| own.includes(&other))
     }
 
     /// The root module as its tests see it. Calling it from them is not a circle, because the tests

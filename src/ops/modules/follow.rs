@@ -89,8 +89,8 @@ pub(in crate::ops) async fn follow(
             }
         }
         let obtaining = stream::iter(packages.into_values()).map(|mut calls| {
-            // What the user's own modules name may be fetched with the user's logins.
-            calls.sort_by_key(|it| !it.wanted.call.is_own);
+            // What the user names may be fetched with the user's logins.
+            calls.sort_by_key(|it| !it.wanted.call.is_named);
             follower.obtain(calls)
         });
         let obtained: Vec<_> = obtaining.buffer_unordered(jobs).collect().await;

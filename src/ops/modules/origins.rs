@@ -129,7 +129,7 @@ impl ModuleOrigins {
                 Err(ModuleFetchError::DiskOfOthers.into())
             }
             ModuleSource::Remote(module) => {
-                let by = if call.is_own { SpecifiedBy::User } else { SpecifiedBy::Others };
+                let by = if call.is_named { SpecifiedBy::User } else { SpecifiedBy::Others };
                 let module = module.with_subdir("");
                 Ok((ModulePackage::Remote(NamedModule { module, by }), Subdir::Pattern(dir)))
             }

@@ -2,12 +2,9 @@
 //!
 //! The repository may be untrusted. Attacks and answers:
 //! - *Repeated trees that turn a few kilobytes into millions of files*: files are counted before
-//!   the first one is written. So are those of the default branch, if the tools check it out first.
-//! - *Attributes that make git write many times what is stored* (`ident`, `working-tree-encoding`,
-//!   filters of the user): the attributes must apply, since `terraform` and `tofu` apply them, too.
-//!   So files are also counted while git writes them.
-//! - *Many submodules, each of which takes long*: the time limit for git covers the whole module,
-//!   see `effort`.
+//!   the first one is written.
+//! - *Attributes that make git write many times what is stored* (`ident`, `working-tree-encoding`):
+//!   they apply as for the tools, so files are also counted while git writes them.
 //! - *A submodule in place of a link or a directory of the repository*: only a commit entry counts
 //!   as a submodule, and links are not followed on the way to its directory.
 //! - *A submodule that refers to the local disk, or to another host by `../`*: refused, see
@@ -18,9 +15,7 @@ use std::path::Path;
 use std::pin::pin;
 use std::time::Duration;
 
-use super::command::{Input, Workspace};
-use super::default_branch::compare_kept_files;
-use super::effort::Effort;
+use super::command::Workspace;
 use super::lfs::warn_of_pointers;
 use super::repository::{Repository, exact};
 use super::source::GitSource;
@@ -29,7 +24,6 @@ use crate::disk::{self, DiskError, RootedPath, SafePath, on_blocking_pool};
 use crate::document::CommitId;
 use crate::failure::ExitCode;
 use crate::package::{ModuleLimits, are_within};
-use crate::secret::masked_url;
 use crate::source::ModuleFetchError;
 
 /// The maximum nesting depth of submodules.
@@ -40,8 +34,6 @@ const MOST: usize = 1000;
 const LONGEST_PATH: usize = 4096;
 /// Where a common filter (git-lfs) stores its downloads, below a repository.
 const FETCHED_BY_FILTER: &str = "lfs";
-/// Where files are written for a comparison, below a repository.
-const KEPT: &str = "kept";
 /// How often to check what git has written.
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
 
@@ -62,19 +54,12 @@ pub struct CheckoutPart {
     /// The directory of a submodule; `None` for the main repository.
     place: Option<String>,
     depth: usize,
-    /// The git time used for the whole module so far.
-    pub(super) effort: Effort,
 }
 
 impl CheckoutPart {
     /// The part for the main repository.
     pub fn of(source: GitSource) -> Self {
-        Self { source, place: None, depth: 0, effort: Effort::default() }
-    }
-
-    /// This part with another source, for example after a redirect.
-    pub(super) fn asked_by(&self, source: &GitSource) -> Self {
-        Self { source: source.clone(), ..self.clone() }
+        Self { source, place: None, depth: 0 }
     }
 
     pub fn is_submodule(&self) -> bool {
@@ -114,18 +99,10 @@ impl Checkout {
     ) -> Result<(), ModuleFetchError> {
         let Tree { submodules, has_names, .. } =
             Tree::read(&repository, commit, &mut self.count).await?;
-        let name = commit.to_string();
         let dir = self.directory_of(part.place.clone()).await?;
-        let arguments = ["read-tree", "--reset", "-u", &name];
-        self.write(&repository.workspace, &dir, &arguments, Input::Nothing).await?;
-        // Otherwise the tools do not check the default branch out first.
-        if part.source.reference.is_some() && part.source.depth.is_none() && !part.is_submodule() {
-            self.compare_with_default_branch(&repository, &part.source, commit).await?;
-        }
-        if repository.workspace.lfs.is_none() {
+        self.write(&repository.workspace, &dir, &commit.to_string()).await?;
+        if repository.workspace.lfs.is_empty() {
             warn_of_pointers(&part.source, &dir);
-        } else if repository.workspace.repository().join(FETCHED_BY_FILTER).exists() {
-            repository.refuse_skipped_files(commit).await?;
         }
         if has_names && !submodules.is_empty() {
             let described = repository.submodules_in(&dir).await?;
@@ -140,46 +117,18 @@ impl Checkout {
         Ok(())
     }
 
-    async fn compare_with_default_branch(
-        &self,
-        repository: &Repository,
-        source: &GitSource,
-        commit: &CommitId,
-    ) -> Result<(), ModuleFetchError> {
-        let Some(head) = repository.head_commit().await?.filter(|head| head != commit) else {
-            return Ok(());
-        };
-        Tree::read(repository, &head, &mut Count::new(self.count.limits)).await?;
-        let Some(paths) = repository.stage_kept_files(&head, commit).await? else {
-            return Ok(());
-        };
-        let (kept, written) = (repository.workspace.repository().join(KEPT), self.dest.clone());
-        disk::create_dir_all(&kept)?;
-        let arguments = ["checkout-index", "--stdin", "-z"];
-        self.write(&repository.workspace, &kept, &arguments, Input::Bytes(paths)).await?;
-        if let Some(name) = on_blocking_pool(move || compare_kept_files(&kept, &written)).await? {
-            let url = masked_url(&source.url);
-            log::warn!(
-                "the default branch of `{url}` gives `{name}` other line ends; run `provender install` before `init`, or `verify` will report the module"
-            );
-        }
-        Ok(())
-    }
-
     /// Lets git write files to `dir`, and stops it if there are too many.
     async fn write(
         &self,
         workspace: &Workspace,
         dir: &Path,
-        arguments: &[&str],
-        input: Input,
+        commit: &str,
     ) -> Result<(), ModuleFetchError> {
-        let mut writing = pin!(workspace.write_files(dir, arguments, input));
+        let mut writing = pin!(workspace.write_files(dir, commit));
         loop {
             let written = tokio::time::timeout(LOOK_AGAIN, &mut writing).await;
-            let [fetched, kept] =
-                [FETCHED_BY_FILTER, KEPT].map(|it| workspace.repository().join(it));
-            let (dirs, limits) = ([self.dest.clone(), fetched, kept], self.count.limits);
+            let fetched = workspace.repository().join(FETCHED_BY_FILTER);
+            let (dirs, limits) = ([self.dest.clone(), fetched], self.count.limits);
             let is_within = move || dirs.iter().all(|dir| are_within(dir, limits));
             if !on_blocking_pool(is_within).await {
                 return Err(too_large(limits));
@@ -206,12 +155,7 @@ impl Checkout {
             Some(above) => format!("{above}/{path}"),
             None => path.to_owned(),
         };
-        self.open.push(CheckoutPart {
-            source,
-            place: Some(place),
-            depth: above.depth + 1,
-            effort: above.effort.clone(),
-        });
+        self.open.push(CheckoutPart { source, place: Some(place), depth: above.depth + 1 });
         Ok(())
     }
 
@@ -325,7 +269,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::source::git::command::{GitProgram, Reach};
+    use crate::source::git::command::{GitProgram, Input, Reach};
 
     const COMMIT: &str = "1111111111111111111111111111111111111111";
 

@@ -1,62 +1,41 @@
 //! The only module that starts git.
 //!
-//! Git obeys the settings of the repository that it works in, and many of them are commands to run.
-//! Attacks and answers:
-//! - *A repository in the current directory, a checkout or a mirror, whose settings are commands*:
-//!   git always works in a private directory and with a repository that this program created.
-//! - *Hooks*: disabled.
-//! - *A missing object that is fetched by a command*: never fetched.
-//! - *Variables inherited from a parent process*, such as a hook: removed, except for settings,
-//!   which CI uses to pass credentials.
-//! - *Other users who read the process list*: credentials are passed in the environment and in a
-//!   private file, not as arguments.
-//! - *Credentials in an untrusted URL that enter the user's credential store*: only our own helper
-//!   is asked for this host, and it stores nothing.
-//! - *A server that sends git to other addresses*: see `git_access`.
-//! - *A server that asks for a password and waits*: prompts are disabled.
-//! - *Endless output or objects, or none at all*: everything has a limit.
-//! - *A small pack that takes hours to process, or many of them*: time is limited by the size of
-//!   the repository, whatever progress git reports, see `effort`.
-//! - *Endless branches and tags, or objects that unpack to gigabytes*: memory is limited.
-//! - *Helpers that keep running without git*: all processes are killed together.
+//! Git runs with the user's settings and environment, as it does for the tools. But it obeys the
+//! settings of the repository that it works in, and many of them are commands (promise 1). So it always
+//! works in a private repository that this program created, without hooks, and never fetches a
+//! missing object on its own. Its output and the repository have size limits, and a stalled
+//! connection ends (promise 8).
 
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
-use std::sync::{Mutex, Once, PoisonError};
+use std::sync::{Arc, Mutex, Once, PoisonError};
 use std::time::Duration;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::{ChildStdin, Command};
-use tokio::sync::Semaphore;
+use tokio::sync::{OnceCell, Semaphore};
 use tokio::time::Instant;
 
-use super::effort::{Effort, Footprint, Run, TotalEffort};
-use super::git_access::{ALIAS, BEYOND_FENCE, GitAccess, quoted};
-use super::lfs::{Lfs, WITHOUT_LFS};
 use super::on_disk::make_view;
-use super::proxy::GitProxy;
-use super::source::{GitLogin, GitSource};
-use super::ssh::SshVariables;
+use super::prompt::Terminal;
+use super::remote::{BEYOND_FENCE, Credentials, Remote};
+use super::user_settings::{UserSettings, quoted, secrets_in_address};
 use super::words::Words;
 use crate::disk::{self, DiskError, RootedPath, TempDir, on_blocking_pool};
 use crate::failure::ExitCode;
-use crate::http::{Client, Login};
+use crate::http::Client;
 use crate::process::ProcessTree;
-use crate::secret::{Secret, may_be_token};
+use crate::secret::Secret;
 use crate::source::ModuleFetchError;
 use crate::source::module::STALL_HINT;
 
 /// Settings for every call. Nothing is synced to disk, since lost data can be fetched again.
-/// Servers must not send git to other addresses, whose answers `mirror` would publish.
-const SETTINGS: [&str; 16] = [
+const SETTINGS: [&str; 15] = [
     "safe.bareRepository=explicit",
     "core.hooksPath=/dev/null",
     "core.fsmonitor=false",
-    "core.askPass=",
     "core.fsync=none",
     "core.logAllRefUpdates=false",
     "core.useReplaceRefs=false",
@@ -70,13 +49,19 @@ const SETTINGS: [&str; 16] = [
     "gc.auto=0",
     "maintenance.auto=false",
 ];
-/// The variables that determine the repository and how git uses it (`git rev-parse
-/// --local-env-vars`). `GIT_CONFIG_COUNT` is kept, because CI uses it to pass credentials.
-const LOCAL_VARIABLES: [&str; 15] = [
+/// Settings for writing files, so that these are the same on every machine.
+const CHECKOUT_SETTINGS: [&str; 4] = [
+    "core.autocrlf=false",
+    "core.eol=lf",
+    "core.attributesFile=/dev/null",
+    "core.sparseCheckout=false",
+];
+/// The variables that select another repository, as they do in a hook (`git rev-parse
+/// --local-env-vars`, without those for settings).
+const LOCAL_VARIABLES: [&str; 14] = [
     "GIT_ALTERNATE_OBJECT_DIRECTORIES",
     "GIT_COMMON_DIR",
     "GIT_CONFIG",
-    "GIT_CONFIG_PARAMETERS",
     "GIT_GRAFT_FILE",
     "GIT_IMPLICIT_WORK_TREE",
     "GIT_INDEX_FILE",
@@ -89,25 +74,22 @@ const LOCAL_VARIABLES: [&str; 15] = [
     "GIT_WORK_TREE",
     "GIT_DIR",
 ];
-/// These variables pass the login to our credential helper.
-const USER: &str = "PROVENDER_GIT_USER";
-const PASSWORD: &str = "PROVENDER_GIT_PASSWORD";
-/// The directory by which it remembers that the server has rejected the login. Git-lfs would try it without end.
-const REJECTED: &str = "PROVENDER_GIT_REJECTED";
-const HELPER: &str = r#"!f() { case $1 in erase) mkdir -p "$PROVENDER_GIT_REJECTED";; get) test -e "$PROVENDER_GIT_REJECTED" || printf 'username=%s\npassword=%s\n' "$PROVENDER_GIT_USER" "$PROVENDER_GIT_PASSWORD";; esac; }; f"#;
-/// Variables with credentials that git would send to any host.
-const LOGIN_VARIABLES: [&str; 4] = ["GIT_ASKPASS", "SSH_ASKPASS", "GIT_SSL_CERT", "GIT_SSL_KEY"];
-/// Variables with the user's git settings. They are removed for [`GitAccess::Guest`].
-const USERS_VARIABLES: [&str; 5] =
-    ["GIT_CONFIG_COUNT", "GIT_CONFIG_GLOBAL", "GIT_CONFIG_SYSTEM", "GIT_SSH", "GIT_SSH_COMMAND"];
+/// The variables with the user's credentials and settings, which [`Credentials::Anonymous`] removes.
+const CREDENTIAL_VARIABLES: [&str; 10] = [
+    "GIT_ASKPASS",
+    "GIT_CONFIG_COUNT",
+    "GIT_CONFIG_GLOBAL",
+    "GIT_CONFIG_PARAMETERS",
+    "GIT_CONFIG_SYSTEM",
+    "GIT_SSL_CERT",
+    "GIT_SSL_KEY",
+    "NETRC",
+    "SSH_ASKPASS",
+    "USERPROFILE",
+];
 
 /// Even a list of all branches and tags has only a few megabytes.
 const OUTPUT_CAP: usize = 64 << 20;
-/// Git needs 1 GiB for a million branches or eight million objects.
-const MEMORY: u64 = 2 << 30;
-/// Git may work on a module for this multiple of the time that a server may be silent, and longer
-/// if the module is large.
-const PATIENCE: u32 = 10;
 /// Servers with ssh drop some of the connections if more than ten begin at once.
 static CONNECTIONS: Semaphore = Semaphore::const_new(8);
 /// How often to check the progress.
@@ -123,41 +105,39 @@ const CLONE: &str = "clone";
 pub struct GitProgram {
     /// Knows the access rules for addresses; `None` with `--offline`.
     pub http: Option<Client>,
-    pub ssh: SshVariables,
-    /// The logins in `~/.netrc`, which git reads itself.
-    pub netrc: Vec<Login>,
-    /// Whatever may be a secret in that file.
-    pub netrc_secrets: Vec<Secret>,
-    pub proxies: Vec<GitProxy>,
-    /// Whether `GIT_ASKPASS` or `SSH_ASKPASS` is set.
-    pub has_askpass: bool,
+    /// Where the user runs the command. Relative paths in the user's settings start here.
+    pub working_dir: PathBuf,
+    pub home: Option<PathBuf>,
+    /// `GIT_SSH_COMMAND`, to which the `sshkey` of a source is added.
+    pub ssh_command: Option<String>,
+    /// Passwords from `.netrc` and from the proxy variables, to mask in git's messages.
+    pub secrets: Vec<Secret>,
+    /// `None` if git cannot prompt.
+    pub terminal: Option<Terminal>,
+    /// Listed on first use. Clones share them.
+    pub settings: Arc<OnceCell<UserSettings>>,
     /// The directory for temporary repositories.
     pub temporary: PathBuf,
     /// How long a server may send nothing.
     pub silence: Duration,
     /// The maximum size of a repository with its history, in bytes.
     pub largest: u64,
-    /// The git time of the current module; `None` if each repository counts separately.
-    pub effort: Option<Effort>,
-    /// The git time of all modules.
-    pub total: TotalEffort,
 }
 
 impl Default for GitProgram {
     fn default() -> Self {
         Self {
             http: None,
-            ssh: SshVariables::default(),
-            netrc: Vec::new(),
-            netrc_secrets: Vec::new(),
-            proxies: Vec::new(),
-            has_askpass: false,
+            working_dir: std::env::temp_dir(),
+            home: None,
+            ssh_command: None,
+            secrets: Vec::new(),
+            terminal: None,
+            settings: Arc::default(),
             temporary: std::env::temp_dir(),
             silence: Duration::from_secs(30),
             // GitHub strongly recommends staying below this size.
             largest: 5 << 30,
-            effort: None,
-            total: TotalEffort::default(),
         }
     }
 }
@@ -166,28 +146,29 @@ impl Default for GitProgram {
 #[derive(Debug)]
 pub(super) struct Workspace {
     dir: TempDir,
+    /// The current directory of git while it talks to a server.
+    working_dir: PathBuf,
     access: ServerAccess,
     silence: Duration,
     largest: u64,
-    effort: Effort,
-    total: TotalEffort,
-    footprint: Footprint,
-    /// `None` if git-lfs must not run.
-    pub(super) lfs: Option<Lfs>,
+    /// The settings that turn the user's filters off.
+    without_filters: Vec<String>,
+    /// The settings that turn git-lfs on again. Empty if it must not run.
+    pub(super) lfs: Vec<String>,
 }
 
 /// How git accesses the server of a source.
 #[derive(Debug, Default)]
 struct ServerAccess {
-    /// The URL of the view of a repository on the local disk, see `on_disk`.
-    view: Option<String>,
-    /// The variables that git does not get.
-    removed: Vec<&'static str>,
-    /// A git configuration file, including the credentials of the source.
+    /// The address to fetch from; for a repository on the local disk, that of its view, see `on_disk`.
+    address: Option<Secret>,
+    /// `None` without a server.
+    credentials: Option<Credentials>,
+    /// A git configuration file.
     settings: Option<PathBuf>,
     environment: Vec<(&'static str, OsString)>,
-    /// What a server could repeat in its messages.
-    passwords: Vec<Secret>,
+    /// What git or a server could repeat in its messages.
+    secrets: Vec<Secret>,
 }
 
 #[derive(Debug)]
@@ -214,151 +195,140 @@ pub(super) enum Reach {
 pub(super) type Sink<'s> = &'s mut (dyn FnMut(&[u8]) -> Result<(), ModuleFetchError> + Send);
 
 impl GitProgram {
-    /// The same program, which continues to count the git time in `effort`.
-    pub(super) fn going_on(&self, effort: &Effort) -> Self {
-        let effort = Some(effort.clone());
-        Self { effort, ..self.clone() }
-    }
-
-    /// Creates a workspace, prepared to fetch from `source` if there is one.
+    /// Creates a workspace, prepared to fetch from `remote` if there is one.
     pub(super) async fn workspace(
         &self,
-        source: Option<&GitSource>,
+        remote: Option<&Remote>,
     ) -> Result<Workspace, ModuleFetchError> {
-        let (program, source) = (self.clone(), source.cloned());
-        on_blocking_pool(move || program.make_workspace(source.as_ref())).await
+        let mut workspace = self.empty_workspace().await?;
+        let filters = self.user_settings().await?.keys_below("filter.");
+        let disabled = |key: &str| {
+            format!(
+                "{key}={}",
+                if key.rsplit('.').next() == Some("required") { "false" } else { "" }
+            )
+        };
+        workspace.without_filters = filters.map(disabled).collect();
+        if let Some(remote) = remote {
+            self.prepare(&mut workspace, remote).await?;
+        }
+        Ok(workspace)
     }
 
-    /// Prepares `workspace` for fetching from `source`.
+    /// Prepares `workspace` for fetching from `remote`.
     pub(super) async fn prepare(
         &self,
         workspace: &mut Workspace,
-        source: &GitSource,
+        remote: &Remote,
     ) -> Result<(), ModuleFetchError> {
-        let (program, source, dir) = (self.clone(), source.clone(), workspace.dir.path().clone());
-        workspace.access = on_blocking_pool(move || program.access_of(&source, &dir)).await?;
+        let user = self.user_settings().await?;
+        let settings = match remote.credentials {
+            Credentials::User | Credentials::Prompted => user.for_checkout(),
+            Credentials::Anonymous => String::new(),
+        };
+        let (program, remote, dir) = (self.clone(), remote.clone(), workspace.dir.path().clone());
+        workspace.access =
+            on_blocking_pool(move || program.access_of(&remote, settings, &dir)).await?;
+        workspace.access.secrets.extend(user.secrets());
         Ok(())
     }
 
-    fn make_workspace(&self, source: Option<&GitSource>) -> Result<Workspace, ModuleFetchError> {
+    /// A workspace that knows nothing of the user's settings yet.
+    pub(super) async fn empty_workspace(&self) -> Result<Workspace, ModuleFetchError> {
+        let program = self.clone();
+        on_blocking_pool(move || program.make_workspace()).await
+    }
+
+    fn make_workspace(&self) -> Result<Workspace, ModuleFetchError> {
         static CLEANED: Once = Once::new();
-        let temporary = RootedPath::new(&self.temporary);
+        let temporary = std::path::absolute(&self.temporary);
+        let temporary = RootedPath::new(&temporary.map_err(DiskError::on("use", &self.temporary))?);
         CLEANED.call_once(|| {
             if let Err(error) = disk::remove_stale_temps(&temporary) {
                 log::info!("{error}: {}", error.source);
             }
         });
         let dir = TempDir::create_private_in(&temporary)?;
-        // Git needs it to evaluate `includeIf "gitdir:…"`.
         disk::create_dir_all(&dir.path().join(CLONE))?;
-        let access = match source {
-            Some(source) => self.access_of(source, dir.path())?,
-            None => ServerAccess::default(),
-        };
+        // Promise 1: `git clone` prefers a directory such as `https:/HOST/PATH` to the server.
+        let names = fs::read_dir(&self.working_dir).map(|entries| {
+            entries.flatten().all(|entry| !entry.file_name().as_encoded_bytes().contains(&b':'))
+        });
+        let is_safe = names.unwrap_or(false);
         Ok(Workspace {
+            working_dir: if is_safe { self.working_dir.clone() } else { dir.path().to_path_buf() },
             dir,
-            access,
+            access: ServerAccess::default(),
             silence: self.silence,
             largest: self.largest,
-            effort: self.effort.clone().unwrap_or_default(),
-            total: self.total.clone(),
-            footprint: self.total.footprint(),
-            lfs: None,
+            without_filters: Vec::new(),
+            lfs: Vec::new(),
         })
     }
 
-    /// Writes what git needs for fetching from `source` to the private directory `dir`.
+    /// Writes what git needs for fetching from `remote` to the private directory `dir`. Its settings
+    /// follow `settings`.
     fn access_of(
         &self,
-        source: &GitSource,
+        remote: &Remote,
+        mut settings: String,
         dir: &RootedPath,
     ) -> Result<ServerAccess, ModuleFetchError> {
-        let mut access = ServerAccess::default();
+        let mut address = remote.address.clone();
+        settings.push_str(remote.settings.expose());
+        if address.expose().starts_with("https:") {
+            // Keeps a server from redirecting to an unencrypted connection.
+            settings.push_str("[protocol \"http\"]\n\tallow = user\n");
+        }
         let view = dir.join("view");
         disk::remove_dir_all(&view)?;
-        let mut settings = source.settings();
-        if make_view(source, &view)? {
+        if make_view(&remote.source, &view)? {
             let url = format!("file://{}", view.to_string_lossy().replace('%', "%25"));
             // The longest match wins, so the user's `insteadOf` does not apply to the view.
             let unchanged = format!("[url {0}]\n\tinsteadOf = {0}\n", quoted(&url));
             settings.push_str(&unchanged);
-            access.view = Some(url);
-        }
-        let key_file = dir.join("key");
-        if let Some(key) = &source.key {
-            write_private(&key_file, key.expose())?;
-        }
-        let key_file = source.key.as_ref().map(|_| &*key_file);
-        if let Some(command) = self.ssh.command_for(&source.git_access, key_file) {
-            access.environment.push(("GIT_SSH_COMMAND", command.into()));
-        }
-        if self.http.is_none() {
-            access.environment.push(("GIT_ALLOW_PROTOCOL", "file".into()));
-        }
-        access.passwords.extend(self.netrc_secrets.iter().cloned());
-        for proxy in &self.proxies {
-            access.environment.push((proxy.variable, proxy.address.expose().into()));
-            access.passwords.push(proxy.password.clone());
-            access.passwords.extend(secret_in_name(&proxy.user));
-        }
-        if let Some(login) = &source.login {
-            access.passwords.extend(login.password.clone());
-            if let Some(secret) = secret_in_name(&login.user) {
-                access.passwords.push(secret);
-                // It would get the name as an argument.
-                access.removed.push("GIT_ASKPASS");
-            }
-            settings.push_str(&settings_of(login));
-            if let Some(password) = &login.password {
-                let login = [(USER, &*login.user), (PASSWORD, password.expose())];
-                let login = login.map(|(name, value)| (name, value.into()));
-                access.environment.extend(login);
-                let rejected = dir.join("rejected");
-                disk::remove_dir_all(&rejected)?;
-                access.environment.push((REJECTED, rejected.as_os_str().into()));
-            }
-        }
-        match source.git_access {
-            GitAccess::Users => {}
-            GitAccess::OfThisHost { .. } => access.removed.extend(LOGIN_VARIABLES),
-            GitAccess::Guest(_) => {
-                let home = dir.join("home");
-                disk::create_dir_all(&home)?;
-                access.removed.extend(LOGIN_VARIABLES.into_iter().chain(USERS_VARIABLES));
-                let homes = ["HOME", "XDG_CONFIG_HOME"].map(|name| (name, home.as_os_str().into()));
-                access.environment.extend(homes);
-                access.environment.push(("GIT_CONFIG_NOSYSTEM", "1".into()));
-            }
+            address = Secret::new(url);
         }
         let file = dir.join("settings");
         write_private(&file, &settings)?;
-        access.settings = Some(file.into());
-        Ok(access)
+        Ok(ServerAccess {
+            secrets: [self.secrets.clone(), secrets_in_address(address.expose())].concat(),
+            address: Some(address),
+            credentials: Some(remote.credentials),
+            settings: Some(file.into()),
+            environment: self.environment_of(remote, dir)?,
+        })
     }
-}
 
-/// The user name if it may be a token, or may hide a password behind an escaped colon.
-pub(super) fn secret_in_name(user: &str) -> Option<Secret> {
-    (may_be_token(user) || user.contains([':', '%'])).then(|| Secret::new(user))
+    fn environment_of(
+        &self,
+        remote: &Remote,
+        dir: &RootedPath,
+    ) -> Result<Vec<(&'static str, OsString)>, DiskError> {
+        let mut environment = Vec::new();
+        if let Some(key) = &remote.source.key {
+            let file = dir.join("key");
+            write_private(&file, key.expose())?;
+            let file = file.to_string_lossy().replace('\'', r"'\''");
+            let ssh = self.ssh_command.as_deref().unwrap_or("ssh");
+            environment.push(("GIT_SSH_COMMAND", format!("{ssh} -i '{file}'").into()));
+        }
+        if self.http.is_none() {
+            environment.push(("GIT_ALLOW_PROTOCOL", "file".into()));
+        }
+        if remote.credentials == Credentials::Anonymous {
+            let home = dir.join("home");
+            disk::create_dir_all(&home)?;
+            let homes = ["HOME", "XDG_CONFIG_HOME"].map(|name| (name, home.as_os_str().into()));
+            environment.extend(homes);
+            environment.push(("GIT_CONFIG_NOSYSTEM", "1".into()));
+        }
+        Ok(environment)
+    }
 }
 
 fn write_private(path: &RootedPath, text: &str) -> Result<(), DiskError> {
     disk::write_atomically_private(path, text.as_bytes())
-}
-
-/// The git settings for logging in to the server of a URL. An empty `helper` removes the user's
-/// helpers.
-fn settings_of(login: &GitLogin) -> String {
-    let server = quoted(&login.server);
-    match &login.password {
-        // Git does not send the password of a helper without a user name.
-        Some(password) if login.user.is_empty() => {
-            let encoded = STANDARD.encode(format!(":{}", password.expose()));
-            format!("[http {server}]\n\textraHeader = Authorization: Basic {encoded}\n")
-        }
-        Some(_) => format!("[credential {server}]\n\thelper =\n\thelper = {}\n", quoted(HELPER)),
-        None => format!("[credential {server}]\n\tusername = {}\n", quoted(&login.user)),
-    }
 }
 
 impl Workspace {
@@ -374,18 +344,9 @@ impl Workspace {
         write_private(&self.clone_dir().join(name), text)
     }
 
-    /// The address that git fetches `source` from.
-    pub(super) fn address_of(&self, source: &GitSource) -> String {
-        match &self.access.view {
-            Some(view) => view.clone(),
-            None if source.is_replaced => ALIAS.to_owned(),
-            None => source.address().to_owned(),
-        }
-    }
-
-    /// Keeps `GIT_ASKPASS` from getting a user name as an argument.
-    pub(super) fn forbid_askpass(&mut self) {
-        self.access.removed.push("GIT_ASKPASS");
+    /// The address that git fetches from. It can contain a password.
+    pub(super) fn address(&self) -> &str {
+        self.access.address.as_ref().map_or("", Secret::expose)
     }
 
     /// Runs git and returns its standard output.
@@ -393,6 +354,26 @@ impl Workspace {
         &self,
         reach: Reach,
         arguments: &[&str],
+        input: Input,
+    ) -> Result<Vec<u8>, ModuleFetchError> {
+        self.output_of(&mut self.command(arguments), reach, input).await
+    }
+
+    /// Runs git in the user's directory, with `repository` as the path of the private repository.
+    pub(super) async fn git_in_working_dir(
+        &self,
+        arguments: &[&str],
+        repository: &Path,
+    ) -> Result<Vec<u8>, ModuleFetchError> {
+        let mut command = self.command(arguments);
+        command.current_dir(&self.working_dir).env("GIT_DIR", repository);
+        self.output_of(&mut command, Reach::Local, Input::Nothing).await
+    }
+
+    async fn output_of(
+        &self,
+        command: &mut Command,
+        reach: Reach,
         input: Input,
     ) -> Result<Vec<u8>, ModuleFetchError> {
         let mut output = Vec::new();
@@ -404,8 +385,7 @@ impl Workspace {
             output.extend_from_slice(piece);
             Ok(())
         };
-        let mut command = self.command(arguments);
-        self.run(&mut command, reach, input, &mut collect).await?;
+        self.run(command, reach, input, &mut collect).await?;
         Ok(output)
     }
 
@@ -434,30 +414,34 @@ impl Workspace {
         Ok(String::from_utf8_lossy(&trace).into_owned())
     }
 
-    /// Runs a git command that writes files to the directory `work_tree`.
+    /// Writes the files of `commit` to the directory `work_tree`.
     pub(super) async fn write_files(
         &self,
         work_tree: &Path,
-        arguments: &[&str],
-        input: Input,
+        commit: &str,
     ) -> Result<(), ModuleFetchError> {
-        let without = || WITHOUT_LFS.map(str::to_owned).into();
-        let lfs = self.lfs.as_ref().map_or_else(without, |lfs| lfs.settings.clone());
+        let filters = self.without_filters.iter().chain(&self.lfs).map(String::as_str);
+        let links = cfg!(unix).then_some("core.symlinks=true");
+        let settings = CHECKOUT_SETTINGS.into_iter().chain(links).chain(filters);
         let mut command = self.command(&[]);
-        command.args(lfs.iter().flat_map(|setting| ["-c", setting])).args(arguments);
-        // Other runs get these files from the package cache.
-        command.env("GIT_WORK_TREE", work_tree).env_remove("GIT_LFS_SKIP_SMUDGE");
-        let sink: Sink<'_> = &mut |_| Ok(());
-        match (self.run(&mut command, Reach::Local, input, sink).await, &self.lfs) {
-            (Err(error), Some(lfs)) => Err(lfs.explained(error)),
-            (written, _) => written,
-        }
+        command.args(settings.flat_map(|setting| ["-c", setting]));
+        command.args(["read-tree", "--reset", "-u", commit]).env("GIT_WORK_TREE", work_tree);
+        command.env("GIT_ATTR_NOSYSTEM", "1").env_remove("GIT_ATTR_SOURCE");
+        command.env_remove("GIT_LFS_SKIP_SMUDGE");
+        self.run(&mut command, Reach::Local, Input::Nothing, &mut |_| Ok(())).await
     }
 
     fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new("git");
-        for variable in LOCAL_VARIABLES.iter().chain(&self.access.removed) {
+        let is_anonymous = self.access.credentials == Some(Credentials::Anonymous);
+        let credentials = CREDENTIAL_VARIABLES.iter().filter(|_| is_anonymous);
+        for variable in LOCAL_VARIABLES.iter().chain(credentials) {
             command.env_remove(variable);
+        }
+        if !self.may_prompt() {
+            // In its own process group, a program would wait for the terminal forever.
+            command.env("GIT_TERMINAL_PROMPT", "0").env("GCM_INTERACTIVE", "never");
+            command.env("SSH_ASKPASS_REQUIRE", "force");
         }
         for setting in SETTINGS {
             command.args(["-c", setting]);
@@ -472,18 +456,16 @@ impl Workspace {
             .env("GIT_NO_LAZY_FETCH", "1")
             .env("GIT_NO_REPLACE_OBJECTS", "1")
             .env("GIT_DEFAULT_REF_FORMAT", "files")
-            .env("GIT_TERMINAL_PROMPT", "0")
-            .env("GCM_INTERACTIVE", "never")
-            // Because of the separate process group, ssh would wait for the terminal forever.
-            .env("SSH_ASKPASS_REQUIRE", "force")
-            // Only new versions read it, in place of the file whose logins were checked.
-            .env_remove("NETRC")
             // These print the headers of requests.
             .env_remove("GIT_CURL_VERBOSE")
             .env_remove("GIT_TRACE_CURL")
             .env("LC_ALL", "C")
             .envs(self.access.environment.iter().map(|(name, value)| (name, value)));
         command
+    }
+
+    fn may_prompt(&self) -> bool {
+        self.access.credentials == Some(Credentials::Prompted)
     }
 
     async fn run(
@@ -504,12 +486,15 @@ impl Workspace {
         let no_git = |source| ModuleFetchError::NoGit { source };
         let _connection = match reach {
             Reach::Local => None,
-            // The semaphore is never closed.
-            Reach::Remote => CONNECTIONS.acquire().await.ok(),
+            Reach::Remote => {
+                command.current_dir(&self.working_dir);
+                // The semaphore is never closed.
+                CONNECTIONS.acquire().await.ok()
+            }
         };
-        let run = self.effort.run(&self.total);
-        let mut git = ProcessTree::start(command).map_err(no_git)?;
-        git.limit_memory(MEMORY);
+        let start =
+            if self.may_prompt() { ProcessTree::start_in_foreground } else { ProcessTree::start };
+        let mut git = start(command).map_err(no_git)?;
         let stdin = git.child.stdin.take();
         let (stdout, stderr) = (git.child.stdout.take(), git.child.stderr.take());
         let heard = Heard::now();
@@ -525,12 +510,12 @@ impl Workspace {
         };
         let status = tokio::select! {
             status = work => status?,
-            error = self.given_up(reach, &run, &heard, &step) => return Err(error),
+            error = self.limit_exceeded(&heard, &step), if reach == Reach::Remote => return Err(error),
         };
         if status.success() {
             return Ok(());
         }
-        let words = Some(words.text(&self.access.passwords)).filter(|it| !it.is_empty());
+        let words = Some(words.text(&self.access.secrets)).filter(|it| !it.is_empty());
         let words = words.unwrap_or_else(|| status.to_string());
         if words.contains(BEYOND_FENCE) {
             let error = format!("stopped `git {step}`: the server sent it to another address");
@@ -540,40 +525,20 @@ impl Workspace {
         Err(ModuleFetchError::Git { step, words })
     }
 
-    /// Returns an error once git has worked for too long, the server has sent too many objects, or
-    /// neither output nor objects have arrived for too long.
-    async fn given_up(
-        &self,
-        reach: Reach,
-        run: &Run<'_>,
-        heard: &Heard,
-        step: &str,
-    ) -> ModuleFetchError {
+    /// Returns an error once the server has sent too many objects, or neither output nor objects have
+    /// arrived for too long. The user has any time to answer a prompt.
+    async fn limit_exceeded(&self, heard: &Heard, step: &str) -> ModuleFetchError {
         let mut size = 0;
         loop {
             let now = self.size().await;
-            let all = self.footprint.set(now);
-            if reach == Reach::Remote && now > self.largest {
+            if now > self.largest {
                 return ModuleFetchError::LargeHistory { limit: self.largest };
-            }
-            if reach == Reach::Remote && all > 2 * self.largest {
-                let limit = (2 * self.largest) >> 30;
-                let error =
-                    format!("the repositories that are being fetched exceed {limit} GiB together");
-                let error = ExitCode::Verification.error(error);
-                return error.hint("fetch fewer at once with `--jobs 1`").into();
-            }
-            if let Some(limit) = run.exceeded(self.silence.saturating_mul(PATIENCE), now) {
-                return ModuleFetchError::GitTime {
-                    step: step.to_owned(),
-                    seconds: limit.as_secs(),
-                };
             }
             if now != size {
                 size = now;
                 heard.note();
             }
-            if reach == Reach::Remote && heard.last().elapsed() >= self.silence {
+            if heard.last().elapsed() >= self.silence && !self.may_prompt() {
                 let seconds = self.silence.as_secs();
                 let unit = if seconds == 1 { "second" } else { "seconds" };
                 let error =
@@ -587,18 +552,13 @@ impl Workspace {
     /// The disk space for the objects, and for names, of which each part can be a directory.
     async fn size(&self) -> u64 {
         const BLOCK: u64 = 4 << 10;
-        let (objects, names) = (self.objects(), self.repository().join("refs"));
+        let [objects, names] = ["objects", "refs"].map(|it| self.repository().join(it));
         on_blocking_pool(move || size_below(&objects, 0) + size_below(&names, BLOCK)).await
-    }
-
-    fn objects(&self) -> RootedPath {
-        self.repository().join("objects")
     }
 }
 
 impl Drop for Workspace {
     fn drop(&mut self) {
-        self.effort.finish(size_below(&self.objects(), 0));
         // A helper that was just killed may still finish a write, so the first attempts may find
         // the directory not empty.
         for _ in 0..10 {
@@ -682,19 +642,6 @@ fn subcommand(command: &Command) -> String {
 mod tests {
     use super::*;
 
-    #[cfg(unix)]
-    #[test]
-    fn rejected_login_is_not_offered_again() {
-        let root = tempfile::tempdir().unwrap();
-        let answers = ["get", "store", "get", "erase", "get"].map(|action| {
-            let mut helper = std::process::Command::new("sh");
-            helper.args(["-c", &format!("{} {action}", &HELPER[1..])]);
-            helper.env(PASSWORD, "hunter2").env(REJECTED, root.path().join("rejected"));
-            helper.output().unwrap().stdout.ends_with(b"password=hunter2\n")
-        });
-        assert_eq!(answers, [true, false, true, false, false]);
-    }
-
     #[tokio::test]
     async fn a_server_that_sends_without_end_is_given_up_while_it_sends() {
         let root = tempfile::tempdir().unwrap();
@@ -709,63 +656,10 @@ mod tests {
         fs::create_dir_all(&packs).unwrap();
         for (sent, is_too_much) in [("abc", false), ("abcd", true)] {
             fs::write(packs.join("tmp_pack_1"), sent).unwrap();
-            let error = workspace
-                .given_up(
-                    Reach::Remote,
-                    &workspace.effort.run(&workspace.total),
-                    &Heard::now(),
-                    "clone",
-                )
-                .await;
+            let error = workspace.limit_exceeded(&Heard::now(), "clone").await;
             let is_large = matches!(error, ModuleFetchError::LargeHistory { limit: 3 });
             assert_eq!(is_large, is_too_much, "{error}");
         }
-    }
-
-    #[tokio::test]
-    async fn a_small_repository_is_given_up_however_much_is_reported() {
-        let root = tempfile::tempdir().unwrap();
-        let program = GitProgram {
-            temporary: root.path().to_owned(),
-            silence: Duration::from_millis(10),
-            ..GitProgram::default()
-        };
-        let workspace = program.workspace(None).await.unwrap();
-        for reach in [Reach::Local, Reach::Remote] {
-            let (run, heard) = (workspace.effort.run(&workspace.total), Heard::now());
-            let report = async {
-                loop {
-                    heard.note();
-                    tokio::task::yield_now().await;
-                }
-            };
-            let error = tokio::select! {
-                error = workspace.given_up(reach, &run, &heard, "clone") => error,
-                () = report => unreachable!(),
-            };
-            assert!(matches!(error, ModuleFetchError::GitTime { .. }), "{error}");
-        }
-    }
-
-    #[tokio::test]
-    async fn all_runs_for_a_module_have_one_time_together() {
-        let root = tempfile::tempdir().unwrap();
-        let program = GitProgram {
-            temporary: root.path().to_owned(),
-            silence: Duration::from_millis(10),
-            ..GitProgram::default()
-        };
-        let module = program.going_on(&Effort::default());
-        // Each run is short, and each repository is new.
-        let refused = loop {
-            let workspace = module.workspace(None).await.unwrap();
-
-            let run = workspace.git(Reach::Local, &["--version"], Input::Nothing);
-            if let Err(error) = run.await {
-                break error;
-            }
-        };
-        assert!(matches!(refused, ModuleFetchError::GitTime { .. }), "{refused}");
     }
 
     #[tokio::test]

@@ -10,7 +10,6 @@ use std::path::PathBuf;
 
 use super::checkout::CheckoutPart;
 use super::command::{GitProgram, Input, Reach};
-use super::effort::Effort;
 use super::names::Shadowed;
 use super::refs::Refs;
 use super::repository::{Repository, no_such_ref, remote_refs};
@@ -115,7 +114,7 @@ impl GitProgram {
         let refs = from.refs().await?;
         let refs =
             refs.ok_or(ModuleFetchError::BadGitSource { what: "it has no list of names" })?;
-        let repository = from.open(&self.going_on(&Effort::default()), &refs).await?;
+        let repository = from.open(self, &refs).await?;
         repository.refuse_branches_without_commit(&refs).await?;
         to.write(&repository, &refs, None, &BTreeSet::new()).await?;
         Ok(refs.any_commit())
@@ -146,9 +145,8 @@ impl GitProgram {
         requests: Requests,
     ) -> Result<RepositoryUpdate, ModuleFetchError> {
         let (refs, old) = (served.refs().await?, served.files().await?);
-        let git = self.going_on(&part.effort);
         let present = match &refs {
-            Some(refs) => git.open(served, refs, requests).await?,
+            Some(refs) => self.open(served, refs, requests).await?,
             None => None,
         };
         let Some(present) = present else {
@@ -190,7 +188,7 @@ impl GitProgram {
             None if found.is_none() && present.refs.names(source) => {
                 self.clone_anew(part, Some(&present.refs), old).await
             }
-            None => git.extend(part, present, old, requests).await,
+            None => self.extend(part, present, old, requests).await,
         }
     }
 
@@ -230,6 +228,7 @@ impl GitProgram {
         old: BTreeSet<PathBuf>,
     ) -> Result<RepositoryUpdate, ModuleFetchError> {
         let (repository, commit) = self.clone_part(part).await?;
+        repository.refuse_other_meanings(&part.source, &commit).await?;
         let refs = repository.refs().await?;
         let moved = before.map(|before| before.moved_tags(&refs));
         if let Some(tag) = moved.into_iter().flatten().next() {
@@ -260,14 +259,13 @@ impl GitProgram {
     ) -> Result<RepositoryUpdate, ModuleFetchError> {
         let before = present.refs.clone();
         let shadowed = present.repository.shadowed(&before).await?;
-        let mut trail = self.trail(&part.source).await?;
+        let mut attempts = self.attempts(&part.source).await?;
         let (commit, moved_tags, conflicts) = loop {
-            let part = part.asked_by(trail.source());
             let workspace = &mut present.repository.workspace;
-            self.prepare(workspace, &part.source).await?;
-            match present.extend(&part, requests).await {
+            self.prepare(workspace, attempts.remote()).await?;
+            match present.extend(part, requests).await {
                 Ok(extended) => break extended,
-                Err(error) => trail.go_on(error).await?,
+                Err(error) => attempts.retry(error).await?,
             }
         };
         if present.refs != before {
@@ -305,7 +303,7 @@ impl Present {
     ) -> Result<(CommitId, Vec<String>, Vec<String>), ModuleFetchError> {
         let (source, repository) = (&part.source, &mut self.repository);
         let names = ["HEAD", "refs/heads/*", "refs/tags/*"];
-        let origin = remote_refs(&repository.workspace, source, &["--symref"], &names).await?;
+        let origin = remote_refs(&repository.workspace, &["--symref"], &names).await?;
         let moved_tags = self.refs.moved_tags(&origin);
         let is_wanted = |tag: &&String| source.may_name(tag);
         if let Some(tag) = moved_tags.iter().find(is_wanted) {
@@ -319,12 +317,13 @@ impl Present {
         let missing = self.refs.missing(&origin, &refused);
         if !missing.is_empty() {
             repository.forget(&self.refs.replaced_branches(&origin)).await?;
-            repository.fetch(source, &missing).await?;
+            repository.fetch(&missing).await?;
             self.refs = repository.refs().await?;
         }
         self.refs.head = origin.head.clone().or(self.refs.head.take());
         repository.head.clone_from(&self.refs.head);
         let commit = repository.commit(part).await?;
+        repository.refuse_other_meanings(source, &commit).await?;
         if requests >= Requests::Always {
             let unknown = self.refs.unknown_to(&origin);
             let (at_origin, mut planted) = repository.without(&unknown, source).await?;

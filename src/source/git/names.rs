@@ -14,8 +14,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::command::{Input, Reach};
-use super::refs::{Head, Refs, short_id};
-use super::repository::{Repository, remote_refs};
+use super::refs::{Refs, short_id};
+use super::repository::Repository;
 use super::source::GitSource;
 use crate::document::CommitId;
 use crate::failure::ExitCode;
@@ -79,25 +79,21 @@ impl Repository {
         shadowed.map_or(Ok(()), |name| Err(taken_in_place_of(&name)))
     }
 
-    /// Fails if the tools may check out another commit than `commit` for `source`.
+    /// Fails if clients of a mirror may check out another commit than `commit` for `source`.
     pub(super) async fn refuse_other_meanings(
         &self,
         source: &GitSource,
         commit: &CommitId,
     ) -> Result<(), ModuleFetchError> {
         let Some(name) = source.reference.as_deref() else {
-            return self.refuse_guessed_branch(source).await;
+            return Ok(());
         };
-        let [default, branch, tag] =
-            ["heads", "remotes/origin", "tags"].map(|kind| format!("refs/{kind}/{name}"));
+        let [default, branch] =
+            ["heads", "remotes/origin"].map(|kind| format!("refs/{kind}/{name}"));
         // Newer tools pass the id to `git checkout`, which prefers the default branch to all else.
         let like_id = format!("refs/heads/{commit}");
-        let names: &[&str] = match (source.commit(), source.depth) {
-            (Some(_), Some(_)) => &[&branch, &tag],
-            (None, Some(_)) => &[],
-            (Some(_) | None, None) => &[name, &default, &like_id],
-        };
-        if self.commits_named(names).await?.iter().flatten().any(|it| it != commit) {
+        let names = [name, &default, &like_id];
+        if self.commits_named(&names).await?.iter().flatten().any(|it| it != commit) {
             return Err(ambiguous(name));
         }
         // If a tag with the name is not a commit, `git checkout` takes the name for a branch or a file.
@@ -135,15 +131,6 @@ impl Repository {
             format!("a mirror cannot serve `{name}`, because git can take that name for another");
         let hint = format!("use `ref={commit}`, or rename the branch or tag");
         Err(ExitCode::Verification.error(error).hint(hint).into())
-    }
-
-    /// With a `depth`, the tools have to name a branch. If the origin has no default one, they guess.
-    async fn refuse_guessed_branch(&self, source: &GitSource) -> Result<(), ModuleFetchError> {
-        if source.depth.is_none() {
-            return Ok(());
-        }
-        let origin = remote_refs(&self.workspace, source, &["--symref"], &["HEAD"]).await?;
-        if matches!(origin.head, Some(Head::Branch(_))) { Ok(()) } else { Err(ambiguous("HEAD")) }
     }
 
     /// The first of the short `ids` that several objects have.

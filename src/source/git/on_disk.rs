@@ -24,7 +24,7 @@ const DEEPEST_NAME: usize = 32;
 const SUFFIXES: [&str; 4] = ["/.git", "", ".git/.git", ".git"];
 
 /// The files in a repository that list names or commits.
-const LISTS: [&str; 3] = ["HEAD", "packed-refs", "shallow"];
+const LISTS: [&str; 2] = ["packed-refs", "shallow"];
 
 /// Creates the directory `view` as a view of the repository of `source`. Fails if there
 /// is no repository that this program recognises, whatever git would find there. Returns `false` if
@@ -33,10 +33,9 @@ pub(super) fn make_view(source: &GitSource, view: &RootedPath) -> Result<bool, M
     if !source.is_on_disk() {
         return Ok(false);
     }
-    let Some(repository) = repository_of(source) else {
+    let Some((repository, head)) = repository_of(source) else {
         let error = format!("there is no git repository at `{}`", source.url);
-        let hint =
-            "check the path; for a worktree or submodule, name the directory that has its objects";
+        let hint = "check the path in the module source";
         return Err(ExitCode::NotFound.error(error).hint(hint).into());
     };
     let repository =
@@ -51,8 +50,9 @@ pub(super) fn make_view(source: &GitSource, view: &RootedPath) -> Result<bool, M
         }
     }
     copy_names(&repository.join("refs"), &view.join("refs"), 0)?;
-    for list in LISTS {
-        let file = repository.join(list);
+    for (list, file) in
+        LISTS.map(|it| (it, repository.join(it))).into_iter().chain([("HEAD", head)])
+    {
         if is_file(&file) {
             disk::write_atomically(&view.join(list), &disk::read_capped(&file, CAP)?)?;
         }
@@ -86,14 +86,25 @@ fn copy_names(from: &Path, to: &RootedPath, depth: usize) -> Result<(), DiskErro
     Ok(())
 }
 
-/// The directory that contains `HEAD`.
-fn repository_of(source: &GitSource) -> Option<PathBuf> {
+/// The directory with the objects and refs, and the file `HEAD`. A worktree has that elsewhere.
+fn repository_of(source: &GitSource) -> Option<(PathBuf, PathBuf)> {
     let path = source.url.get("file://".len()..)?;
     let path = path.strip_prefix("localhost").filter(|it| it.starts_with('/')).unwrap_or(path);
     let path = String::from_utf8(unescape(path)?).ok()?;
-    let places = SUFFIXES.map(|suffix| PathBuf::from(format!("{path}{suffix}")));
-    let is_repository = |dir: &PathBuf| {
-        is_file(&dir.join("HEAD")) && is_dir(&dir.join("objects")) && is_dir(&dir.join("refs"))
-    };
-    places.into_iter().find(is_repository)
+    SUFFIXES.iter().find_map(|suffix| {
+        let dir = PathBuf::from(format!("{path}{suffix}"));
+        let dir = path_in_file(&dir, "gitdir: ").unwrap_or(dir);
+        let head = dir.join("HEAD");
+        let dir = path_in_file(&dir.join("commondir"), "").unwrap_or(dir);
+        let is_repository =
+            is_file(&head) && is_dir(&dir.join("objects")) && is_dir(&dir.join("refs"));
+        is_repository.then_some((dir, head))
+    })
+}
+
+/// The path after `prefix` in `file`, by which a worktree or submodule names its repository.
+fn path_in_file(file: &Path, prefix: &str) -> Option<PathBuf> {
+    let text = is_file(file).then(|| disk::read_capped(file, LONGEST_NAME))?.ok()?;
+    let path = str::from_utf8(&text).ok()?.strip_prefix(prefix)?;
+    Some(file.parent()?.join(path.trim_end()))
 }

@@ -6,6 +6,7 @@ use super::checkout::{Checkout, CheckoutPart};
 use super::command::{GitProgram, Input, Reach, Workspace};
 use super::names::DEFAULT_BRANCH;
 use super::refs::{Head, Refs, head_of};
+use super::remote::Remote;
 use super::source::GitSource;
 use crate::disk::{self, RootedPath, on_blocking_pool};
 use crate::document::CommitId;
@@ -50,25 +51,23 @@ impl GitProgram {
         &self,
         part: &CheckoutPart,
     ) -> Result<(Repository, CommitId), ModuleFetchError> {
-        let git = self.going_on(&part.effort);
-        let mut trail = git.trail(&part.source).await?;
+        let mut attempts = self.attempts(&part.source).await?;
         loop {
-            let part = part.asked_by(trail.source());
             let cloned = async {
-                let mut repository = git.clone_of(&part.source).await?;
-                let commit = repository.commit(&part).await?;
-                git.allow_lfs(&mut repository.workspace, &part.source, &commit).await?;
+                let mut repository = self.clone_of(attempts.remote()).await?;
+                let commit = repository.commit(part).await?;
+                self.allow_lfs(&mut repository.workspace, &commit).await?;
                 Ok((repository, commit))
             };
             match cloned.await {
                 Ok(cloned) => return Ok(cloned),
-                Err(error) => trail.go_on(error).await?,
+                Err(error) => attempts.retry(error).await?,
             }
         }
     }
 
-    async fn clone_of(&self, source: &GitSource) -> Result<Repository, ModuleFetchError> {
-        let workspace = self.workspace(Some(source)).await?;
+    async fn clone_of(&self, remote: &Remote) -> Result<Repository, ModuleFetchError> {
+        let (workspace, source) = (self.workspace(Some(remote)).await?, &remote.source);
         let mut arguments = vec!["clone", "--progress", "--no-checkout"];
         arguments.extend(["--template=", "--origin=origin", "--no-local"]);
         let depth = source.depth.filter(|_| source.commit().is_none());
@@ -78,10 +77,17 @@ impl GitProgram {
         let branch = branch.map(|it| format!("--branch={it}"));
         arguments.extend(depth.as_deref());
         arguments.extend(branch.as_deref());
-        let address = workspace.address_of(source);
-        arguments.extend(["--", &address, "clone"]);
-        workspace.git(Reach::Remote, &arguments, Input::Nothing).await?;
-        let head = leave_branch(&workspace)?;
+        let dir = workspace.clone_dir();
+        let dir = dir.to_string_lossy();
+        arguments.extend(["--", workspace.address(), &dir]);
+        match workspace.git(Reach::Remote, &arguments, Input::Nothing).await {
+            Err(error) if branch.is_some() && error.is_about_git_ref() => {
+                return Err(not_a_branch_or_tag(source));
+            }
+            cloned => cloned?,
+        };
+        let head = disk::read_capped(&workspace.repository().join("HEAD"), HEAD_CAP)?;
+        let head = head_of(exact(&head)?);
         let repository = Repository { workspace, head, mirrored: BTreeSet::new() };
         repository.check_indexes().await?;
         Ok(repository)
@@ -97,27 +103,16 @@ impl GitProgram {
         // The commit of a tag is listed only if requested by name.
         let peeled = format!("{reference}^{{}}");
         let names = [reference, &peeled];
-        let mut trail = self.trail(source).await?;
-        loop {
-            let source = trail.source();
-            let workspace = self.workspace(Some(source)).await?;
-            match remote_refs(&workspace, source, &["--quiet"], &names).await {
-                Ok(refs) => return Ok(refs.commit_of(source)),
-                Err(error) => trail.go_on(error).await?,
-            }
-        }
+        let workspace = self.workspace(Some(&self.remote(source).await?)).await?;
+        Ok(remote_refs(&workspace, &["--quiet"], &names).await?.commit_of(source))
     }
 }
 
-/// Returns what a new clone is on, and lets `HEAD` lead to the same commit without a local branch. The server
-/// names that branch, and could so choose the user's settings for `includeIf "onbranch:…"`.
-fn leave_branch(workspace: &Workspace) -> Result<Option<Head>, ModuleFetchError> {
-    let file = workspace.repository().join("HEAD");
-    let head = disk::read_capped(&file, HEAD_CAP)?;
-    if let Some(name) = head.strip_prefix(b"ref: refs/heads/") {
-        disk::write_atomically(&file, &[b"ref: refs/remotes/origin/", name].concat())?;
-    }
-    Ok(head_of(exact(&head)?))
+fn not_a_branch_or_tag(source: &GitSource) -> ModuleFetchError {
+    let reference = source.reference.as_deref().unwrap_or_default();
+    let error = format!("the repository has no branch or tag `{reference}`");
+    let hint = "with `depth`, `ref` must be a branch or tag; remove `depth` to use a commit id";
+    ExitCode::NotFound.error(error).hint(hint).into()
 }
 
 /// Text in which git compares names by their bytes. Replacing invalid ones would confuse these names.
@@ -139,14 +134,12 @@ pub(super) fn no_such_ref(source: &GitSource) -> ModuleFetchError {
 /// The branches and tags of the origin that match `names`.
 pub(super) async fn remote_refs(
     workspace: &Workspace,
-    source: &GitSource,
     options: &[&str],
     names: &[&str],
 ) -> Result<Refs, ModuleFetchError> {
     let mut arguments = vec!["ls-remote"];
     arguments.extend(options);
-    let address = workspace.address_of(source);
-    arguments.extend(["--", &address]);
+    arguments.extend(["--", workspace.address()]);
     arguments.extend(names);
     let listed = workspace.git(Reach::Remote, &arguments, Input::Nothing).await?;
     Ok(Refs::parse(&String::from_utf8_lossy(&listed)))
@@ -160,12 +153,10 @@ impl Repository {
         let source = &part.source;
         let mut found = self.find(source).await?;
         if let (None, Some(commit), true) = (&found, source.commit(), part.is_submodule()) {
-            self.fetch(source, &[commit.to_string()]).await?;
+            self.fetch(&[commit.to_string()]).await?;
             found = self.find(source).await?;
         }
-        let commit = found.ok_or_else(|| no_such_ref(source))?;
-        self.refuse_other_meanings(source, &commit).await?;
-        Ok(commit)
+        found.ok_or_else(|| no_such_ref(source))
     }
 
     /// The commit that `source` refers to, if it exists. If `source` has the id of an object, that must be
@@ -218,11 +209,6 @@ impl Repository {
             || matches!(&self.head, Some(Head::Branch(it)) if is_default(&**it))
     }
 
-    /// The commit of the default branch.
-    pub(super) async fn head_commit(&self) -> Result<Option<CommitId>, ModuleFetchError> {
-        Ok(self.commits_named(&[&self.name_of_head()]).await?.pop().flatten())
-    }
-
     fn name_of_head(&self) -> String {
         match &self.head {
             Some(Head::Branch(name)) => format!("refs/remotes/origin/{name}"),
@@ -233,13 +219,9 @@ impl Repository {
 
     /// Fetches `refspecs`. They are passed on standard input, since there may be too many for
     /// arguments.
-    pub(super) async fn fetch(
-        &self,
-        source: &GitSource,
-        refspecs: &[String],
-    ) -> Result<(), ModuleFetchError> {
-        let address = self.workspace.address_of(source);
-        let arguments = ["fetch", "--progress", "--no-tags", "--stdin", "--", &address];
+    pub(super) async fn fetch(&self, refspecs: &[String]) -> Result<(), ModuleFetchError> {
+        let address = self.workspace.address();
+        let arguments = ["fetch", "--progress", "--no-tags", "--stdin", "--", address];
         let input = Input::of(refspecs.join("\n"));
         self.workspace.git(Reach::Remote, &arguments, input).await?;
         self.check_indexes().await

@@ -15,9 +15,7 @@ use std::net::Ipv6Addr;
 
 use url::Url;
 
-use super::command::secret_in_name;
-use super::git_access::GitAccess;
-use crate::address::{encode_pairs, query_pairs, unescape};
+use crate::address::{Organisation, encode_pairs, query_pairs, unescape};
 use crate::document::CommitId;
 use crate::http::SpecifiedBy;
 use crate::registry::NamedModule;
@@ -43,23 +41,15 @@ pub struct GitSource {
     /// The address to fetch from if it is not `url`: the target of a redirect, or a submodule's
     /// `USER@HOST:PATH`. Such a path is relative to the home directory, which a URL cannot express.
     pub(super) asked_at: Option<String>,
-    /// Whether `asked_at` is the result of the user's `insteadOf`.
-    pub(super) is_replaced: bool,
-    /// The result of the user's `insteadOf`, if git applies it itself. It can contain a password.
-    pub(super) leads_to: Option<Secret>,
-    /// The URLs for which the user has the setting `followRedirects`.
-    pub(super) redirected: Vec<Secret>,
     /// Who specified the source.
     pub by: SpecifiedBy,
-    /// The user settings and credentials that git may use.
-    pub(super) git_access: GitAccess,
 }
 
 /// The credentials in a URL.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GitLogin {
-    /// The scheme and host that the credentials are for.
-    pub(super) server: String,
+    /// As in the URL, with its escapes.
+    text: Secret,
     pub(super) user: String,
     /// If missing, git asks the user's credential helpers.
     pub(super) password: Option<Secret>,
@@ -126,11 +116,7 @@ impl GitSource {
             login,
             key,
             asked_at: None,
-            is_replaced: false,
-            leads_to: None,
-            redirected: Vec::new(),
             by: SpecifiedBy::User,
-            git_access: GitAccess::Users,
         })
     }
 
@@ -161,23 +147,34 @@ impl GitSource {
         with_user.unwrap_or_else(|| self.url.clone())
     }
 
-    /// This source with its user name back in the address, unless the login may be a secret.
-    pub(super) fn with_user_in_address(&self) -> Option<Self> {
-        let GitLogin { server, user, password } = self.login.as_ref()?;
-        let is_name = user.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c));
-        let is_open = is_name && password.is_none() && secret_in_name(user).is_none();
-        let path = self.address().strip_prefix(server)?.strip_prefix('/').filter(|_| is_open)?;
-        let (scheme, host) = server.split_once("://")?;
-        let asked_at = Some(format!("{scheme}://{user}@{host}/{path}"));
-        Some(Self { asked_at, login: None, ..self.clone() })
+    /// The address for git to fetch from, with the login of the source.
+    pub(super) fn address_with_login(&self) -> Secret {
+        let address = self.asked_at.as_deref().unwrap_or(&self.url);
+        Secret::new(match &self.login {
+            Some(login) => address.replacen("://", &format!("://{}@", login.text.expose()), 1),
+            None => address.to_owned(),
+        })
     }
 
-    /// The address for git to fetch from.
-    pub(super) fn address(&self) -> &str {
-        self.asked_at.as_deref().unwrap_or(&self.url)
+    /// This source after a redirect to `target`. As in git, its login stays with its server.
+    pub(super) fn redirected_to(&self, target: &Url) -> Result<Self, ModuleFetchError> {
+        let (address, login) = without_login(target.as_str())?;
+        let is_same_server = self.asked_url().is_some_and(|it| it.origin() == target.origin());
+        let login = login.or_else(|| self.login.clone().filter(|_| is_same_server));
+        let next = Self { asked_at: Some(address), login, ..self.clone() };
+        Ok(Self { by: self.specifier_of(&next), ..next })
     }
 
-    /// Like [`GitSource::address`], but as a URL.
+    /// Who counts as having specified `other`, to which this source leads.
+    fn specifier_of(&self, other: &Self) -> SpecifiedBy {
+        let owner = |it: &Self| Organisation::from_repository(&it.asked_url()?);
+        match (owner(self), owner(other)) {
+            (Some(own), Some(other)) if own.includes(&other) => self.by,
+            (_, _) => SpecifiedBy::Others,
+        }
+    }
+
+    /// The address to fetch from as a URL, without the login.
     pub(super) fn asked_url(&self) -> Option<Url> {
         // For git, `https:/HOST` is a path on the ssh server `https`.
         let asked = self.asked_at.as_deref().filter(|it| it.contains("://"));
@@ -212,8 +209,7 @@ impl GitSource {
             return Err(refused("a submodule refers to the local disk"));
         }
         submodule.reference = Some(commit.to_string());
-        submodule.by = SpecifiedBy::Others;
-        submodule.git_access = GitAccess::Users;
+        submodule.by = self.specifier_of(&submodule);
         Ok(submodule)
     }
 
@@ -247,7 +243,7 @@ pub(super) fn pinned_commit(name: &str) -> Option<CommitId> {
 }
 
 /// Separates the credentials from a URL.
-pub(super) fn without_login(address: &str) -> Result<(String, Option<GitLogin>), ModuleFetchError> {
+fn without_login(address: &str) -> Result<(String, Option<GitLogin>), ModuleFetchError> {
     let (scheme, rest) = address
         .split_once("://")
         .map(|(scheme, rest)| (scheme.to_ascii_lowercase(), rest))
@@ -260,13 +256,12 @@ pub(super) fn without_login(address: &str) -> Result<(String, Option<GitLogin>),
     // Git and URL parsers skip more slashes before a web server, and its login.
     let rest = if is_web { rest.trim_start_matches('/') } else { rest };
     let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+    // Promise 6: the path decides which organisation a repository belongs to.
     if !is_on_disk && decoded(path)?.split(['/', '\\']).any(|part| part == "..") {
-        return Err(refused(
-            "its path contains `..`, which could escape a URL prefix in your git settings",
-        ));
+        return Err(refused("its path contains `..`; write the path without it"));
     }
     refuse_brackets(path)?;
-    if !(is_on_disk || is_web || is_plain(authority)) {
+    if !(is_on_disk || is_web || is_plain(&decoded(authority)?)) {
         return Err(refused(
             "its user or host contains characters that ssh could interpret as commands",
         ));
@@ -275,6 +270,8 @@ pub(super) fn without_login(address: &str) -> Result<(String, Option<GitLogin>),
         check_host(address)?;
         return Ok((format!("{scheme}://{rest}"), None));
     };
+    // Git ends the login at the first `@`.
+    let text = Secret::new(user.replace('@', "%40"));
     if user.contains(['#', '\\']) {
         // For a URL parser, the host ends there.
         return Err(refused(
@@ -299,13 +296,12 @@ pub(super) fn without_login(address: &str) -> Result<(String, Option<GitLogin>),
         // ssh takes the user from the URL, but never a password.
         return Ok((format!("{scheme}://{user}@{host}{path}"), None));
     }
-    let server = format!("{scheme}://{host}");
-    let url = format!("{server}{path}");
+    let url = format!("{scheme}://{host}{path}");
     check_host(&url)?;
     let login = GitLogin {
         user: decoded(user)?,
         password: password.map(decoded).transpose()?.map(Secret::new),
-        server,
+        text,
     };
     Ok((url, Some(login)))
 }
@@ -326,7 +322,7 @@ fn refuse_brackets(part: &str) -> Result<(), ModuleFetchError> {
 /// address: `[git.example]@registry.example` would be another host for git than for a URL parser.
 fn is_plain(authority: &str) -> bool {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "._-+@:[]".contains(c);
-    let (user, host) = authority.split_once('@').unwrap_or(("", authority));
+    let (user, host) = authority.rsplit_once('@').unwrap_or(("", authority));
     let address = host.strip_prefix('[').and_then(|rest| rest.split_once(']'));
     let is_address = address.is_some_and(|(address, port)| {
         address.parse::<Ipv6Addr>().is_ok() && (port.is_empty() || port.starts_with(':'))
@@ -334,7 +330,6 @@ fn is_plain(authority: &str) -> bool {
     authority.chars().all(is_plain)
         && !user.starts_with('-')
         && !host.starts_with('-')
-        && !host.contains('@')
         && !user.contains(['[', ']'])
         && (is_address || !host.contains(['[', ']']))
 }
@@ -425,11 +420,7 @@ mod tests {
             login: None,
             key: Some(Secret::new("hi")),
             asked_at: None,
-            is_replaced: false,
-            leads_to: None,
-            redirected: Vec::new(),
             by: SpecifiedBy::User,
-            git_access: GitAccess::Users,
         };
         assert_eq!(source, expected);
         assert_eq!(parsed("ssh://git@h/a?depth=x").unwrap().depth, None);
@@ -505,7 +496,11 @@ mod tests {
         ] {
             assert!(GitSource::parse(url).is_err(), "{url}");
         }
-        for url in ["ssh://git@h.example:22/a%20b", "ssh://first.last-1@[::1]/a"] {
+        for url in [
+            "ssh://git@h.example:22/a%20b",
+            "ssh://me%40corp.example@h:2022/a",
+            "ssh://first.last-1@[::1]/a",
+        ] {
             assert!(parsed(url).is_ok(), "{url}");
         }
     }
@@ -516,13 +511,13 @@ mod tests {
             let source = parsed(url).unwrap();
             let login = source.login.map(|login| {
                 let password = login.password.map(|it| it.expose().to_owned());
-                (login.server, login.user, password)
+                (login.user, password)
             });
             (source.url, login)
         };
         let login = |user: &str, password: Option<&str>| {
             let password = password.map(str::to_owned);
-            Some(("https://h:8443".to_owned(), user.to_owned(), password))
+            Some((user.to_owned(), password))
         };
         for (url, expected, found) in [
             ("https://ci:p%2Fw@h:8443/a", "https://h:8443/a", login("ci", Some("p/w"))),

@@ -13,9 +13,6 @@ const SHORTEST_PART: usize = 5;
 /// A server that sends more than this is not just reporting progress.
 const MOST: usize = 64 << 20;
 
-/// What git and git-lfs print before the words of a server.
-const QUOTES: [&str; 4] = ["remote:", "remote error:", "batch response:", "; got"];
-
 /// The last messages of a git process.
 #[derive(Default)]
 pub(super) struct Words {
@@ -42,37 +39,16 @@ impl Words {
         // The rest of a line can start within a secret, which is then not recognised.
         let is_cut = self.count > self.kept.len();
         let kept = self.kept.splitn(2, |byte| is_cut && b"\n\r".contains(byte)).nth(is_cut.into());
-        // Git splits, trims, shortens and recodes lines before they arrive here.
-        let is_ascii = passwords.iter().all(|it| it.expose().is_ascii());
-        let plain = |text: &str| if is_ascii { text.to_owned() } else { in_any_encoding(text) };
-        let text = plain(&String::from_utf8_lossy(kept.unwrap_or_default()));
-        let may_quote = passwords.iter().all(has_one_form);
-        let parts = passwords.iter().flat_map(|it| it.expose().split(['\n', '\r']));
-        let passwords: Vec<_> = parts.map(|it| Secret::new(plain(it).trim())).collect();
+        let text = String::from_utf8_lossy(kept.unwrap_or_default());
         let lines = text.split(['\n', '\r']).map(str::trim);
         let lines = lines.filter(|line| !line.is_empty() && !is_noise(line));
-        let lines = lines.map(|line| without_rest_of_url(without_passwords(line, &passwords)));
-        let mut lines: Vec<_> =
-            lines.map(|it| if may_quote { it } else { without_quote(it) }).collect();
-        lines.dedup_by(|next, last| !may_quote && next == last);
+        let lines = lines.map(|line| without_rest_of_url(without_passwords(line, passwords)));
         let clean = |c: char| if c.is_control() { ' ' } else { c };
-        let lines = lines.iter().map(|line| line.chars().map(clean).collect::<String>());
+        let lines = lines.map(|line| line.chars().map(clean).collect::<String>());
         let text = masked(&lines.collect::<Vec<_>>().join("; "));
         let skipped = text.chars().count().saturating_sub(SHOWN);
         text.chars().skip(skipped).collect()
     }
-}
-
-/// Whether a server gets the password as it is. Git, curl and the server itself may decode, split or unquote others, any
-/// number of times.
-fn has_one_form(password: &Secret) -> bool {
-    password.expose().bytes().all(|byte| byte.is_ascii_graphic() && !br#"%:"\"#.contains(&byte))
-}
-
-/// Masks the words of a server in a line.
-fn without_quote(line: String) -> String {
-    let start = QUOTES.iter().filter_map(|quote| Some(line.find(quote)? + quote.len())).min();
-    start.map(|start| format!("{} ***", &line[..start])).unwrap_or(line)
 }
 
 /// Masks the rest of a line from where a secret can start in a URL. Git and git-lfs print the addresses that a server
@@ -90,14 +66,6 @@ fn without_rest_of_url(line: String) -> String {
         Some(kept) => format!("{before}//{}***", &url[..kept]),
         None => line,
     }
-}
-
-/// Replaces each run of characters outside of ASCII with one mark, so that their encoding does not matter.
-fn in_any_encoding(text: &str) -> String {
-    let mark = |c: char| if c.is_ascii() { c } else { char::REPLACEMENT_CHARACTER };
-    let mut marked: Vec<char> = text.chars().map(mark).collect();
-    marked.dedup_by(|next, last| !next.is_ascii() && !last.is_ascii());
-    marked.into_iter().collect()
 }
 
 /// Masks the passwords in a line, and the start of one at its end.
@@ -179,27 +147,6 @@ mod tests {
         words.take(b"fatal: the wrong hunter2hunter2 again").unwrap();
         let passwords = ["the wrong hunt", "hunter2hunter2"].map(Secret::new);
         assert_eq!(words.text(&passwords), "fatal: *** again");
-    }
-
-    #[test]
-    fn server_is_not_quoted_if_it_may_have_got_a_password_in_another_form() {
-        for password in ["hunter%252541", "u:hunterA", r#""hunter\A""#, " hunterA"] {
-            let mut words = Words::default();
-            words
-                .take(b"remote: hunterA\nremote: no\nfatal: remote error: hunterA\nfatal: 403")
-                .unwrap();
-            let shown = "remote: ***; fatal: remote error: ***; fatal: 403";
-            assert_eq!(words.text(&[Secret::new(password)]), shown);
-        }
-    }
-
-    #[test]
-    fn recoded_password_is_not_shown() {
-        for repeated in ["pässwört".as_bytes(), "pÃ¤sswÃ¶rt".as_bytes(), b"p\xe4ssw\xf6rt"] {
-            let mut words = Words::default();
-            words.take(&[b"fatal: ", repeated, b" is wrong"].concat()).unwrap();
-            assert_eq!(words.text(&[Secret::new("pässwört")]), "fatal: *** is wrong");
-        }
     }
 
     #[test]

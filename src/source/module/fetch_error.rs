@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use url::Url;
 
-use crate::address::OutsidePackage;
+use crate::address::{Organisation, OutsidePackage};
 use crate::disk::{DetachError, DiskError};
 use crate::failure::{Advice, ExitCode, Failure, PlainError};
 use crate::http::{HttpError, allow_hint, place_of};
@@ -62,12 +62,6 @@ pub enum ModuleFetchError {
     },
     #[error("a downloaded module refers to the local disk")]
     DiskOfOthers,
-    #[error("stopped `git {step}`: it reached the time limit of {seconds} seconds")]
-    GitTime {
-        /// The subcommand.
-        step: String,
-        seconds: u64,
-    },
     #[error("the repository exceeds {} GiB including its history", limit >> 30)]
     LargeHistory {
         /// In bytes.
@@ -151,7 +145,6 @@ impl Failure for ModuleFetchError {
             | Self::DiskOfOthers
             | Self::TooLarge { .. }
             | Self::RefusedRedirection { .. } => ExitCode::Verification.into(),
-            Self::GitTime { .. } => ExitCode::Remote.hint(STALL_HINT),
             Self::Status { .. } | Self::TooManyHops { .. } => ExitCode::Remote.into(),
             Self::NoGit { source } => ExitCode::Local.hints(
                 (source.kind() == io::ErrorKind::NotFound)
@@ -172,11 +165,31 @@ pub(in crate::source) const STALL_HINT: &str =
 impl ModuleFetchError {
     /// The error for a server that requires credentials which must not be sent.
     pub(in crate::source) fn withheld(url: &Url) -> Self {
-        let place = place_of(url).unwrap_or_default();
+        Self::not_allowed(&place_of(url).unwrap_or_default())
+    }
+
+    /// The error for a repository that `mirror` cannot fetch without credentials (promise 6).
+    pub(in crate::source) fn needs_credentials(url: &Url) -> Self {
+        Self::not_allowed(&(place_of(url).unwrap_or_default() + &Organisation::path_in(url)))
+    }
+
+    fn not_allowed(server: &str) -> Self {
         let error = format!(
-            "`{place}` requires credentials, but only a registry, server or downloaded module names it"
+            "`{server}` requires credentials, but only a registry, server or downloaded module names it"
         );
-        ExitCode::Authentication.error(error).hint(allow_hint(&place)).into()
+        ExitCode::Authentication.error(error).hint(allow_hint(server)).into()
+    }
+
+    /// Whether git did not find a branch, tag or commit.
+    pub(in crate::source) fn is_about_git_ref(&self) -> bool {
+        matches!(self, Self::Git { words, .. } if GitTrouble::of(words) == GitTrouble::NoRef)
+    }
+
+    /// Whether git or ssh may succeed if they can ask the user.
+    pub(in crate::source) fn may_need_git_prompt(&self) -> bool {
+        const SIGNS: [&str; 3] =
+            ["terminal prompts disabled", "Permission denied (", "Host key verification failed"];
+        matches!(self, Self::Git { words, .. } if SIGNS.iter().any(|sign| words.contains(sign)))
     }
 
     /// Whether a git server sent a redirect that was not followed.
@@ -197,6 +210,8 @@ enum GitTrouble {
     Credentials,
     /// The server's certificate is not trusted.
     Trust,
+    /// The server's ssh key is unknown or has changed.
+    HostKey,
     NoRef,
     NoRepository,
     /// The local disk is full or not writable.
@@ -226,6 +241,8 @@ impl GitTrouble {
             "Permission denied (publickey",
         ]) {
             Self::Credentials
+        } else if has(&["Host key verification failed"]) {
+            Self::HostKey
         } else if has(&["certificate"]) {
             Self::Trust
         } else if has(&[
@@ -255,10 +272,12 @@ impl GitTrouble {
     fn advice(self) -> Advice {
         match self {
             Self::Credentials => ExitCode::Authentication.hint(
-                "git has no login for this server, or the server rejected it; check your credential helper, `~/.netrc` or `ssh-agent`, since git cannot prompt here",
+                "git has no login for this server, or the server rejected it; check your credential helper, `~/.netrc` or `ssh-agent`",
             ),
             Self::Trust => ExitCode::Remote
                 .hint("git uses its own CA certificates; set `GIT_SSL_CAINFO` or `http.sslCAInfo`"),
+            Self::HostKey => ExitCode::Remote
+                .hint("check the server's ssh key, and add it to `~/.ssh/known_hosts`"),
             Self::NoRef => ExitCode::NotFound.hint(
                 "run `git ls-remote URL` to list the available branches and tags of the repository",
             ),
@@ -271,7 +290,7 @@ impl GitTrouble {
                 "if you trust the owner of the repository, run `git config --global --add safe.directory DIR`",
             ),
             Self::Server => ExitCode::Remote.hint(
-                "check whether `git clone` works with the same URL; git cannot prompt for passwords here",
+                "check whether `git clone` works with the same URL",
             ),
         }
     }

@@ -1,0 +1,149 @@
+//! The organisation that owns a repository or a registry module: a host, and the account, group or
+//! project on it.
+//!
+//! A source that the user names may call other sources of its organisation with the user's
+//! credentials (promise 6).
+
+use url::Url;
+
+use crate::address::ModuleSource;
+
+/// Leading path segments that belong to the protocol: ssh on Azure DevOps, https on Bitbucket Server.
+const PROTOCOL_PREFIXES: [&str; 2] = ["v3", "scm"];
+
+/// Leading path segments that all organisations of a server usually share.
+const SHARED_PREFIXES: [&str; 13] = [
+    "a",
+    "bitbucket",
+    "git",
+    "gitea",
+    "gitlab",
+    "p",
+    "projects",
+    "r",
+    "repos",
+    "stash",
+    "tfs",
+    "users",
+    "v1",
+];
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Organisation {
+    host: String,
+    /// In lower case. Empty for a repository at the top of its server.
+    path: String,
+    scheme: String,
+    /// `None` for the default port of the scheme.
+    port: Option<u16>,
+}
+
+impl Organisation {
+    /// The owner of the repository at `url`; `None` on the local disk.
+    pub fn from_repository(url: &Url) -> Option<Self> {
+        let host = url.host_str().filter(|_| url.scheme() != "file")?.to_ascii_lowercase();
+        let directories = organisation_segments(url);
+        let start = directories.iter().rposition(|it| PROTOCOL_PREFIXES.contains(&it.as_str()));
+        let start = start.map(|at| at + 1).filter(|start| *start < directories.len());
+        let path = directories[start.unwrap_or_default()..].join("/");
+        let (host, path) = match host.strip_suffix(".visualstudio.com") {
+            Some("vs-ssh") => ("dev.azure.com", path),
+            Some(name) => ("dev.azure.com", name.to_owned()),
+            None => (host.strip_prefix("ssh.").unwrap_or(&host), path),
+        };
+        let scheme = if url.scheme().contains("ssh") { "ssh" } else { url.scheme() };
+        Some(Self { host: host.to_owned(), path, scheme: scheme.to_owned(), port: url.port() })
+    }
+
+    /// The owner of a repository or registry module. The paths of other sources do not show one.
+    pub fn from_source(source: &ModuleSource) -> Option<Self> {
+        let url = match source {
+            ModuleSource::Registry(module) => {
+                module.addr.hostname().url(&format!("/{}/module", module.addr.namespace()))
+            }
+            ModuleSource::Remote(module) if module.getter() == "git" => {
+                module.url().parse().ok()?
+            }
+            ModuleSource::Remote(_) | ModuleSource::Local(_) => return None,
+        };
+        Self::from_repository(&url)
+    }
+
+    /// Whether `other` is the same organisation. Another web server on the same host is not, and
+    /// neither is an unencrypted connection in place of an encrypted one.
+    pub fn includes(&self, other: &Self) -> bool {
+        let is_same_server = match (self.scheme.as_str(), other.scheme.as_str()) {
+            (_, "ssh") | ("ssh", "https") => true,
+            (own, others) => (own == others || others == "https") && self.port == other.port,
+        };
+        is_same_server && self.host == other.host && self.path == other.path
+    }
+
+    /// The path of the repository at `url` up to its organisation, such as `/scm/acme`.
+    pub fn path_in(url: &Url) -> String {
+        organisation_segments(url).iter().flat_map(|segment| ["/", segment]).collect()
+    }
+}
+
+/// The prefixes and the directory after them, in lower case. The repository's name is never included.
+fn organisation_segments(url: &Url) -> Vec<String> {
+    let segments = url.path().split('/').filter(|segment| !segment.is_empty());
+    let mut segments: Vec<String> = segments.map(str::to_lowercase).collect();
+    segments.pop();
+    let is_prefix = |it: &str| PROTOCOL_PREFIXES.contains(&it) || SHARED_PREFIXES.contains(&it);
+    let prefixes = segments.iter().take_while(|segment| is_prefix(segment)).count();
+    segments.truncate(prefixes + 1);
+    segments
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn organisation_is_the_first_directory_after_the_prefixes() {
+        for (caller, called, expected) in [
+            ("https://h/acme/app.git", "https://h/ACME/group/net.git", true),
+            ("https://h/acme/app.git", "ssh://git@h:2222/acme/net", true),
+            ("ssh://git@h/acme/app.git", "https://h/acme/net", true),
+            ("http://h/acme/app.git", "https://h/acme/net", true),
+            ("https://h/app.git", "https://h/net.git", true),
+            ("https://h/app.git", "https://h/private/net.git", false),
+            ("https://h/acme/app.git", "https://h/acme-secret/net", false),
+            ("https://h/acme/app.git", "https://h/acme/../other/net", false),
+            ("https://h/acme/app.git", "https://o/acme/net", false),
+            ("https://h/acme/app.git", "https://h:8443/acme/net", false),
+            ("https://h/acme/app.git", "http://h/acme/net", false),
+            ("https://h/scm/ops/app.git", "https://h/scm/hr/net.git", false),
+            ("https://h/bitbucket/scm/ops/app.git", "ssh://git@h:7999/ops/net.git", true),
+            ("https://h/gitlab/ops/app.git", "https://h/gitlab/hr/net.git", false),
+            ("https://h/git/ops/app.git", "https://h/ops/net.git", false),
+            ("https://h/scm/app.git", "https://h/net.git", false),
+            ("ssh://ssh.dev.azure.com/v3/acme/p/a", "ssh://ssh.dev.azure.com/v3/o/p/a", false),
+            (
+                "ssh://ssh.dev.azure.com/v3/acme/p/a",
+                "https://acme@dev.azure.com/acme/q/_git/b",
+                true,
+            ),
+            (
+                "https://acme.visualstudio.com/p/_git/a",
+                "https://acme.visualstudio.com/q/_git/b",
+                true,
+            ),
+            (
+                "https://acme.visualstudio.com/p/_git/a",
+                "ssh://vs-ssh.visualstudio.com/v3/acme/q/b",
+                true,
+            ),
+            (
+                "https://acme.visualstudio.com/p/_git/a",
+                "https://o.visualstudio.com/p/_git/a",
+                false,
+            ),
+        ] {
+            let [own, other] = [caller, called]
+                .map(|url| Organisation::from_repository(&url.parse().unwrap()).unwrap());
+            assert_eq!(own.includes(&other), expected, "{caller} calls {called}");
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! Git runs with the user's settings and environment, as it does for the tools.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
+
+use super::module_scene::{ModuleScene, Repository, git};
+use crate::support::Reply;
+
+/// `ci:hunter2`
+const HEADER: &str = "Basic Y2k6aHVudGVyMg==";
+
+/// A repository whose server wants [`HEADER`] or a cookie, and the root module `a`, which calls it.
+fn private_module(user: &str) -> (ModuleScene, Repository) {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    repository.commit([("main.tf", "# net\n")], "v1");
+    scene.server.guard(|request| {
+        let is_known = request.header("authorization") == Some(HEADER)
+            || request.header("cookie") == Some("o=hunter2");
+        (!is_known).then(|| Reply::status(401).header("WWW-Authenticate", "Basic realm=\"x\""))
+    });
+    let source = repository.source("?ref=v1").replace("http://", &format!("http://{user}"));
+    scene.root("a", [("x", &source)]);
+    (scene, repository)
+}
+
+fn write_settings(scene: &ModuleScene, text: &str) {
+    fs::write(scene.scene.cx.home().join(".gitconfig"), text).unwrap();
+}
+
+fn write_script(path: &Path, text: &str) {
+    fs::write(path, format!("#!/bin/sh\n{text}\n")).unwrap();
+    fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
+}
+
+#[test]
+fn logins_in_settings_work_with_paths_relative_to_the_working_directory() {
+    for settings in [
+        "[core]\naskPass = ./ask\n",
+        "[http]\ncookieFile = cookies\n",
+        "[credential]\nhelper = store --file=logins\n",
+    ] {
+        let (scene, _) = private_module("");
+        let dir = scene.scene.cx.work().join("a");
+        write_script(&dir.join("ask"), "case $1 in User*) echo ci;; *) echo hunter2;; esac");
+        fs::write(dir.join("cookies"), "localhost\tFALSE\t/\tFALSE\t0\to\thunter2\n").unwrap();
+        fs::write(dir.join("logins"), format!("http://ci:hunter2@{}\n", scene.server.host()))
+            .unwrap();
+        scene.install("a", []).expect_code(4);
+        write_settings(&scene, settings);
+        scene.install("a", []).expect_code(0);
+    }
+}
+
+#[test]
+fn settings_for_a_url_match_its_user_name() {
+    let (mut scene, _) = private_module("acme@");
+    let host = scene.server.host();
+    let setting = format!("'http.http://acme@{host}.extraheader=Authorization: {HEADER}'");
+    scene.scene.cx.env("GIT_CONFIG_PARAMETERS", setting);
+    scene.install("a", []).expect_code(0);
+    scene.scene.cx.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
+}
+
+#[test]
+fn settings_for_the_checkout_apply_there_and_nowhere_else() {
+    let (scene, repository) = private_module("");
+    let login = format!("[http]\nextraHeader = Authorization: {HEADER}\n");
+    fs::write(scene.scene.cx.home().join("work"), login).unwrap();
+    let checkout = fs::canonicalize(scene.scene.cx.work().join("a")).unwrap();
+    write_settings(
+        &scene,
+        &format!("[includeIf \"gitdir:{}/\"]\npath = work\n", checkout.display()),
+    );
+    scene.install("a", ["--no-cache"]).expect_code(0);
+    scene.root("b", [("x", &repository.url)]);
+    scene.install("b", ["--no-cache"]).expect_code(4);
+}
+
+#[test]
+fn a_depth_with_a_short_commit_id_is_explained() {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    let commit = repository.commit([("main.tf", "")], "v1");
+    let source = format!("git::file://{}?depth=1&ref={}", repository.work.display(), &commit[..7]);
+    scene.root("a", [("x", &source)]);
+    let outcome = scene.install("a", []).expect_code(12);
+    assert!(outcome.stderr.contains("remove `depth`"), "{outcome}");
+}
+
+#[test]
+fn a_worktree_is_a_source() {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    repository.commit([("main.tf", "# one\n")], "v1");
+    repository.commit([("main.tf", "# two\n")], "v2");
+    let worktree = scene.scene.cx.path("worktree").display().to_string();
+    git(&repository.work, &["worktree", "add", "--quiet", "-b", "old", &worktree, "v1"]);
+    scene.root("a", [("x", &format!("git::file://{worktree}"))]);
+    scene.install("a", []).expect_code(0);
+    assert_eq!(scene.content("a", "x/main.tf"), "# one\n");
+}
+
+#[test]
+fn the_files_of_a_module_do_not_depend_on_the_users_settings() {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    let attributes = "*.bat eol=crlf\n*.tf filter=upper\n";
+    repository
+        .commit([("main.tf", "# a\n"), ("a.bat", "a\n"), (".gitattributes", attributes)], "v1");
+    scene.root("a", [("x", &repository.url)]);
+    scene.scene.cx.run(["lock", "-C", "a", "--no-cache"]).expect_code(0);
+    fs::write(scene.scene.cx.home().join("attributes"), "* text eol=crlf\n").unwrap();
+    let core = "[core]\nautocrlf = true\neol = crlf\nattributesFile = ~/attributes\n";
+    write_settings(&scene, &format!("{core}[filter \"upper\"]\nsmudge = tr a A\nrequired\n"));
+    scene.install("a", ["--locked", "--no-cache"]).expect_code(0);
+    assert_eq!(["x/main.tf", "x/a.bat"].map(|it| scene.content("a", it)), ["# a\n", "a\r\n"]);
+}
