@@ -15,14 +15,10 @@
 //! - an unknown rule that is marked critical: refused;
 //! - endless signatures: each certificate is judged once, and `effort` counts the verifications.
 
-use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
-use pgp::packet::{PacketTrait, Signature, SignatureType, SubpacketData, UserId};
+use pgp::packet::{Signature, SignatureType, SubpacketData};
 use pgp::types::{KeyDetails, KeyVersion, Tag};
-
-use crate::hash::Sha256Digest;
 
 use super::effort::Effort;
 use super::keyring::{Certificate, Subkey};
@@ -147,7 +143,9 @@ impl Certificate {
             .iter()
             .filter_map(|identity| {
                 let own = |signature: &&Signature| {
-                    effort.allows_one_more() && self.certifies(signature, &identity.id)
+                    effort.proves(|| {
+                        signature.verify_certification(&self.primary, Tag::UserId, &identity.id)
+                    })
                 };
                 let (revocations, certifications): (Vec<&Signature>, Vec<&Signature>) = identity
                     .signatures
@@ -162,26 +160,6 @@ impl Certificate {
                 Some(SelfStatement { signature, revocations })
             })
             .reduce(|best, next| if preferred(&next, &best) { next } else { best })
-    }
-
-    /// Whether a signature is one of this key for a user id. Publishers sign all their releases with one key, so
-    /// this is remembered.
-    fn certifies(&self, signature: &Signature, id: &UserId) -> bool {
-        static CERTIFIED: Mutex<BTreeSet<Sha256Digest>> = Mutex::new(BTreeSet::new());
-        let known = || CERTIFIED.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut facts = Vec::new();
-        let is_written = self.primary.to_writer_with_header(&mut facts).is_ok()
-            && id.to_writer_with_header(&mut facts).is_ok()
-            && signature.to_writer_with_header(&mut facts).is_ok();
-        let digest = Sha256Digest::of(&facts);
-        if is_written && known().contains(&digest) {
-            return true;
-        }
-        let certifies = signature.verify_certification(&self.primary, Tag::UserId, id).is_ok();
-        if is_written && certifies {
-            known().insert(digest);
-        }
-        certifies
     }
 
     fn binding<'a>(&'a self, subkey: &'a Subkey, effort: &Effort) -> Result<Binding<'a>, Unfit> {

@@ -28,7 +28,6 @@ mod openpgp;
 mod openpgp_tests;
 mod plugin_name;
 mod recall;
-mod rsa_signature;
 mod shasums_seal;
 mod signature_error;
 mod signature_facts;

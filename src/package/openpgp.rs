@@ -33,7 +33,6 @@ use crate::document::SigningKey;
 use super::certificate::{Component, Standing, Unfit};
 use super::effort::{Effort, MOST};
 use super::keyring::{Certificate, read_keyring};
-use super::rsa_signature::verify;
 use super::signature_error::SignatureError;
 use super::signature_facts::{
     Validity, created, is_accepted_digest, issuer_ids, signature_validity, unknown_critical,
@@ -260,8 +259,8 @@ impl Candidate<'_> {
     fn made(&self, signature: &Signature, document: &[u8], effort: &Effort) -> bool {
         effort.add_hashing(document);
         effort.proves(|| match self.component {
-            Component::Primary => verify(signature, &self.certificate.primary, document),
-            Component::Subkey(subkey) => verify(signature, &subkey.key, document),
+            Component::Primary => signature.verify(&self.certificate.primary, document),
+            Component::Subkey(subkey) => signature.verify(&subkey.key, document),
         })
     }
 
