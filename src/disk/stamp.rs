@@ -55,14 +55,6 @@ impl FileStamp {
         self.inode != 0 && self.changed_ns != 0 && self.age().is_ok_and(|age| age >= TICK)
     }
 
-    /// The stamp of an open file, if no file that is written from now on can get the same one. File numbers
-    /// are used again, and some file systems count time in steps of two seconds.
-    pub fn lasting(file: &fs::File) -> Option<Self> {
-        const LONGEST_TICK: Duration = Duration::from_secs(2);
-        let stamp = Self::of_metadata(&file.metadata().ok()?).ok()?;
-        (stamp.is_settled() && stamp.age().ok()? > LONGEST_TICK).then_some(stamp)
-    }
-
     /// The time since the last change.
     fn age(&self) -> Result<Duration, SystemTimeError> {
         let changed = Duration::from_nanos(u64::try_from(self.changed_ns).unwrap_or_default());

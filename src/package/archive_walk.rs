@@ -7,7 +7,7 @@ use flate2::bufread::DeflateDecoder;
 use rawzip::CompressionMethod;
 use sha2::{Digest as _, Sha256};
 
-use crate::disk::{AlignedReader, InTime, ReadBuffer, TimedStep};
+use crate::disk::{AlignedReader, ReadBuffer};
 use crate::hash::Sha256Digest;
 
 use super::archive::{Archive, Entry, no_zip};
@@ -26,11 +26,6 @@ pub(super) trait Place {
 
     /// The error for a failed write to that entry's destination.
     fn failed(&self, index: usize, source: io::Error) -> ArchiveError;
-
-    /// What limits the time of the walk.
-    fn step(&self) -> Option<&TimedStep<'_>> {
-        None
-    }
 }
 
 /// Discards all content.
@@ -70,8 +65,7 @@ impl Archive {
             return Ok(Sha256Digest(Sha256::digest([]).into()));
         }
         let writer = place.open(index)?;
-        let written = self
-            .read_content(entry, place.step(), |content| write(entry, content, writer, buffer))?;
+        let written = self.read_content(entry, |content| write(entry, content, writer, buffer))?;
         let (digest, got) = written.map_err(|source| place.failed(index, source))?;
         if got != entry.crc {
             let declared = entry.crc;
@@ -84,11 +78,10 @@ impl Archive {
     fn read_content<T>(
         &self,
         entry: &Entry,
-        step: Option<&TimedStep<'_>>,
         read: impl FnOnce(&mut dyn Read) -> Result<T, ArchiveError>,
     ) -> Result<T, ArchiveError> {
         let stored = self.zip.get_entry(entry.place).map_err(|error| no_zip(&self.path, error))?;
-        let mut stored = InTime(stored.reader(), step);
+        let mut stored = stored.reader();
         match entry.method {
             CompressionMethod::STORE => read(&mut stored),
             CompressionMethod::DEFLATE => {

@@ -9,19 +9,17 @@
 //!   a file counts with that file's content, wherever it is: `terraform` and `tofu` do the same,
 //!   and the content is what gets hashed;
 //! - a directory that takes hours to hash, such as one with a sparse file of 10 TB: the limits for
-//!   archives apply;
-//! - thousands of directories with links to one large file: it is read once.
+//!   archives apply.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::fmt::{Display, Write as _};
 use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 
 use sha2::{Digest as _, Sha256};
 
-use crate::disk::{FileStamp, ReadBuffer, open_file, real_path};
+use crate::disk::{ReadBuffer, open_file, real_path};
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::hash::{PackageHash, Sha256Digest};
 
@@ -30,11 +28,6 @@ use super::archive_error::ArchiveError;
 use super::archive_walk::Nowhere;
 use super::layout::MAX_DEPTH;
 use super::module::ModuleFilesError;
-
-/// The digests of the large files that this run has read.
-static DIGESTS: Mutex<BTreeMap<FileStamp, Sha256Digest>> = Mutex::new(BTreeMap::new());
-/// In bytes. Reading a smaller file takes little longer than opening it.
-const LEAST_REMEMBERED: u64 = 64 << 10;
 
 /// Why a directory has no `h1:` hash.
 #[derive(Debug, thiserror::Error)]
@@ -160,14 +153,7 @@ pub(super) fn digest_of_file(
         return Err(DirectoryHashError::NoFile { path: path.to_owned() });
     }
     let file = open_file(path).map_err(read)?;
-    let stamp = FileStamp::lasting(file.get_ref()).filter(|it| it.size >= LEAST_REMEMBERED);
-    let known = || DIGESTS.lock().unwrap_or_else(PoisonError::into_inner);
-    if let Some(digest) = stamp.and_then(|it| known().get(&it).copied()) {
-        return Ok(digest);
-    }
-    let digest = digest_of(file, buffer).map_err(read)?;
-    known().extend(stamp.map(|it| (it, digest)));
-    Ok(digest)
+    digest_of(file, buffer).map_err(read)
 }
 
 fn digest_of(mut file: io::Take<File>, buffer: &mut [u8]) -> io::Result<Sha256Digest> {
@@ -204,24 +190,4 @@ pub(super) fn component_bytes(component: &std::ffi::OsStr) -> Option<&[u8]> {
 #[cfg(not(unix))]
 pub(super) fn component_bytes(component: &std::ffi::OsStr) -> Option<&[u8]> {
     component.to_str().map(str::as_bytes)
-}
-
-#[cfg(all(test, unix))]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn large_file_is_read_once_if_it_is_old() {
-        // Without a buffer, a file that is read seems empty.
-        let is_remembered = |path: &Path| {
-            digest_of_file(path, &mut [0; 4096]).unwrap() == digest_of_file(path, &mut []).unwrap()
-        };
-        let dir = tempfile::tempdir().unwrap();
-        let (link, new) = (dir.path().join("link"), dir.path().join("new"));
-        std::os::unix::fs::symlink("/bin/sh", &link).unwrap();
-        fs::write(&new, fs::read(&link).unwrap()).unwrap();
-        let is_lasting = |path| FileStamp::lasting(&File::open(path).unwrap()).is_some();
-        assert!(is_remembered(&link));
-        assert!(!is_remembered(&new) || is_lasting(&new));
-    }
 }

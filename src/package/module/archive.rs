@@ -3,8 +3,6 @@
 //! The archive may come from anyone; there is no signature. Attacks and answers:
 //! - *A bomb*: the total size of the contents, the output of a compressed stream, the number of
 //!   entries including their parent directories, and the memory of the decompressor are capped.
-//! - *Thousands of addresses for one slow archive*, which may fail at its end or unpack to nothing: the time
-//!   for all archives of a run is limited.
 //! - *A name that escapes with `..`*, separated by `/` or `\`: the archive is refused. Absolute
 //!   names are placed below the target, as in `terraform` and `tofu`.
 //! - *A link that points outside, and a file written through it*: links are never created. As in
@@ -24,17 +22,12 @@
 
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
-use std::time::Duration;
 
 use super::archive_error::ModuleArchiveError;
 use super::format::ModuleFormat;
 use super::target::ModuleTarget;
 use super::{tar, zip};
-use crate::disk::TimeBudget;
 use crate::package::archive_error::ArchiveError;
-
-/// The gigabytes that a run may place take a few minutes.
-static TIME: TimeBudget = TimeBudget::new(Duration::from_secs(30 * 60), Duration::from_millis(50));
 
 /// Held while an xz stream is read, since each may need so much memory.
 static XZ_TURN: Mutex<()> = Mutex::new(());
@@ -68,27 +61,15 @@ pub fn unpack_module(
     dest: &Path,
     limits: ModuleLimits,
 ) -> Result<(), ModuleArchiveError> {
-    unpack_within(&TIME, path, format, ModuleTarget::new(dest, limits))
-}
-
-pub(super) fn unpack_within(
-    time: &TimeBudget,
-    path: &Path,
-    format: ModuleFormat,
-    mut target: ModuleTarget<'_>,
-) -> Result<(), ModuleArchiveError> {
+    let mut target = ModuleTarget::new(dest, limits);
     let turn = || XZ_TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let _turn = (format == ModuleFormat::TarXz).then(turn);
-    let step = time.begin();
-    let unpacked = match format {
-        _ if step.is_too_late() => Err(ModuleArchiveError::TooSlow),
-        ModuleFormat::Zip => zip::unpack(path, &mut target, &step),
+    match format {
+        ModuleFormat::Zip => zip::unpack(path, &mut target)?,
         ModuleFormat::TarGz | ModuleFormat::TarBz2 | ModuleFormat::TarXz => {
-            tar::unpack(path, format, &mut target, &step)
+            tar::unpack(path, format, &mut target)?;
         }
-    };
-    unpacked
-        .map_err(|error| if step.is_too_late() { ModuleArchiveError::TooSlow } else { error })?;
+    }
     target.finish()
 }
 

@@ -35,8 +35,6 @@ pub enum ModuleArchiveError {
     Ambiguous,
     #[error("the package has more than {limit} bytes")]
     TooLarge { limit: u64 },
-    #[error("the archives of this run take too long to unpack")]
-    TooSlow,
     /// Also counts the parent directories of the entries.
     #[error("the package has more than {limit} files and directories")]
     TooManyEntries { limit: usize },
@@ -52,9 +50,6 @@ impl Failure for ModuleArchiveError {
             Self::Damaged { format, .. } => ExitCode::Verification.hint(format!(
                 "if the archive has a format other than `{format}`, add `?archive=FORMAT` to the module source"
             )),
-            Self::TooSlow => ExitCode::Verification.hint(
-                "find out which module is so slow; if all are needed, name fewer root modules at once",
-            ),
             Self::Ambiguous => ExitCode::Verification.hint("if this is your module, pack it again with `tar` or `git archive`"),
             Self::Empty
             | Self::Name { .. }

@@ -84,37 +84,6 @@ fn only_the_right_to_execute_is_taken_from_the_archive() {
 }
 
 #[test]
-fn time_ends_an_archive_of_empty_streams_and_all_after_it() {
-    use std::time::Duration;
-
-    let dir = tempfile::tempdir().unwrap();
-    let archive = dir.path().join("archive");
-    std::fs::write(&archive, b"BZh9\x17rE8P\x90\0\0\0\0".repeat(1_000_000)).unwrap();
-    let time = crate::disk::TimeBudget::new(Duration::from_millis(10), Duration::ZERO);
-    for format in [ModuleFormat::TarBz2, ModuleFormat::Zip] {
-        let target = super::ModuleTarget::new(dir.path(), small());
-        let error = super::archive::unpack_within(&time, &archive, format, target).unwrap_err();
-        assert!(matches!(error, ModuleArchiveError::TooSlow), "{error}");
-    }
-}
-
-#[test]
-fn time_ends_a_zip_archive_within_an_entry() {
-    use std::time::Duration;
-
-    let dir = tempfile::tempdir().unwrap();
-    let (files, archive) = (dir.path().join("files"), dir.path().join("archive"));
-    std::fs::create_dir(&files).unwrap();
-    std::fs::write(files.join("main.tf"), "# text").unwrap();
-    super::pack_module(&files, std::fs::File::create(&archive).unwrap(), small()).unwrap();
-    for (time, is_enough) in [(Duration::MAX, true), (Duration::ZERO, false)] {
-        let time = crate::disk::TimeBudget::new(time, Duration::ZERO);
-        let mut target = super::ModuleTarget::new(&files, small());
-        assert_eq!(super::zip::unpack(&archive, &mut target, &time.begin()).is_ok(), is_enough);
-    }
-}
-
-#[test]
 fn other_names_for_the_directory_of_git_are_refused() {
     for name in [
         "a/b/.GIT/hooks/x",

@@ -14,7 +14,7 @@ use tar::{Archive, Entry, Header};
 use super::archive_error::ModuleArchiveError;
 use super::format::ModuleFormat;
 use super::target::ModuleTarget;
-use crate::disk::{InTime, TimedStep, open_file};
+use crate::disk::open_file;
 use crate::package::archive::display_name;
 
 /// The memory limit for an xz stream in KiB. Its highest level needs 65 MiB.
@@ -30,11 +30,10 @@ pub(super) fn unpack(
     path: &Path,
     format: ModuleFormat,
     target: &mut ModuleTarget<'_>,
-    step: &TimedStep<'_>,
 ) -> Result<(), ModuleArchiveError> {
     let file = open_file(path)
         .map_err(|source| ModuleArchiveError::Read { path: path.to_owned(), source })?;
-    let file = BufReader::new(InTime(file, Some(step)));
+    let file = BufReader::new(file);
     let stream: Box<dyn Read> = match format {
         ModuleFormat::TarBz2 => Box::new(MultiBzDecoder::new(file)),
         ModuleFormat::TarXz => Box::new(XzReader::new_mem_limit(file, true, XZ_MEMORY)),

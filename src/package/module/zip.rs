@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 
 use super::archive_error::ModuleArchiveError;
 use super::target::ModuleTarget;
-use crate::disk::TimedStep;
 use crate::package::archive::Archive;
 use crate::package::archive_error::ArchiveError;
 use crate::package::archive_walk::Place;
@@ -18,11 +17,7 @@ const LINK: u32 = 0o120_000;
 /// The mode of a file written instead of a link (facts/modules 4.2).
 const LINK_MODE: u32 = 0o777;
 
-pub(super) fn unpack(
-    path: &Path,
-    target: &mut ModuleTarget<'_>,
-    step: &TimedStep<'_>,
-) -> Result<(), ModuleArchiveError> {
+pub(super) fn unpack(path: &Path, target: &mut ModuleTarget<'_>) -> Result<(), ModuleArchiveError> {
     let archive = Archive::open(path)?;
     // The walk verifies that the archive has exactly the declared size.
     target.add_bytes(archive.size())?;
@@ -45,7 +40,7 @@ pub(super) fn unpack(
             target.open(&entry.name, mode)?.map(|(path, _)| path)
         });
     }
-    let mut place = Opened { paths: &opened, step };
+    let mut place = Opened { paths: &opened };
     archive.walk(&mut place)?;
     Ok(())
 }
@@ -53,7 +48,6 @@ pub(super) fn unpack(
 /// The files created for the entries; `None` for entries that are left out.
 struct Opened<'o> {
     paths: &'o [Option<PathBuf>],
-    step: &'o TimedStep<'o>,
 }
 
 impl Place for Opened<'_> {
@@ -71,9 +65,5 @@ impl Place for Opened<'_> {
 
     fn failed(&self, index: usize, source: io::Error) -> ArchiveError {
         ArchiveError::Write { path: self.paths[index].clone().unwrap_or_default(), source }
-    }
-
-    fn step(&self) -> Option<&TimedStep<'_>> {
-        Some(self.step)
     }
 }
