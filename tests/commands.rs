@@ -74,6 +74,7 @@ mod commands {
     #[cfg(unix)]
     mod mirror_races;
     mod mirror_selection;
+    mod mirror_without_records;
     #[cfg(unix)]
     mod module_cache;
     #[cfg(unix)]
@@ -94,7 +95,6 @@ mod commands {
     mod needed_signatures;
     #[cfg(unix)]
     mod oci;
-    mod older_mirrors;
     mod other_tools;
     mod outdated;
     mod outdated_modules;

@@ -39,8 +39,8 @@ pub struct Record {
     pub sha256: Sha256Digest,
     /// The size of the archive in bytes.
     pub size: u64,
-    /// The `h1:` of the archive. Mirrors of earlier versions do not record it.
-    pub h1: Option<PackageHash>,
+    /// The `h1:` of the archive.
+    pub h1: PackageHash,
     /// The result of the verification when the package arrived.
     pub verdict: Verdict,
     /// The plugin protocols listed by the registry.
@@ -80,7 +80,7 @@ impl Record {
             filename: self.filename.clone(),
             sha256: self.sha256.to_string(),
             size: self.size,
-            h1: self.h1.as_ref().map(ToString::to_string),
+            h1: self.h1.to_string(),
             verdict: self.verdict.clone(),
             protocols: self.protocols.clone(),
             download_url: self.download_url.clone(),
@@ -92,8 +92,8 @@ impl Record {
     }
 
     /// Refuses texts that are far longer than real ones.
-    pub fn of_bounded_size(self) -> Result<Self, JsonDocumentError> {
-        let h1 = self.h1.as_ref().map(PackageHash::as_str);
+    fn of_bounded_size(self) -> Result<Self, JsonDocumentError> {
+        let h1 = self.h1.as_str();
         let texts = json!([self.filename, h1, self.verdict, self.protocols]).to_string();
         if texts.len() > LONGEST_TEXTS { Err(TooManyValues.into()) } else { Ok(self) }
     }
@@ -136,7 +136,7 @@ impl RecordReader {
         let release = document.release.map(ReleaseDocument::read).transpose()?;
         Record {
             sha256: text("sha256", &document.sha256)?,
-            h1: document.h1.map(|h1| text("h1", &h1)).transpose()?,
+            h1: text("h1", &document.h1)?,
             release: release.map(|release| self.shared(release)),
             filename: document.filename,
             size: document.size,
@@ -155,7 +155,7 @@ impl RecordReader {
     }
 
     /// The same release in the memory of an earlier record, if there is one.
-    pub fn shared(&mut self, mut release: Release) -> Arc<Release> {
+    fn shared(&mut self, mut release: Release) -> Arc<Release> {
         if let Some(known) = self.releases.get(&release) {
             self.room.give_back(release.memory());
             return Arc::clone(known);
@@ -169,8 +169,7 @@ impl RecordReader {
         release
     }
 
-    /// Takes room for a document that is read in another way.
-    pub fn take_room(&mut self, document: &[u8]) -> Result<(), JsonDocumentError> {
+    fn take_room(&mut self, document: &[u8]) -> Result<(), JsonDocumentError> {
         self.room.take(document)?;
         if memory_for(document) > LARGEST { Err(TooManyValues.into()) } else { Ok(()) }
     }
@@ -182,8 +181,7 @@ struct Document {
     filename: String,
     sha256: String,
     size: u64,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    h1: Option<String>,
+    h1: String,
     verdict: Verdict,
     #[serde(default)]
     protocols: Vec<String>,
@@ -279,7 +277,7 @@ mod tests {
             filename: "x.zip".to_owned(),
             sha256: Sha256Digest::of(&[version]),
             size: 7,
-            h1: Some("h1:x".parse().unwrap()),
+            h1: "h1:x".parse().unwrap(),
             verdict: Verdict::Signed { key_id: "K".to_owned(), expired: false },
             protocols: vec!["5.0".to_owned()],
             download_url: Some(Release::masked(&url)),

@@ -73,9 +73,7 @@ impl RememberedProof {
         else {
             return Some(self.verdict.clone());
         };
-        // Records of earlier versions contain only the end of a fingerprint.
-        let is_signer = |key: &String| key.ends_with(&signer.fingerprint);
-        (!revoked.iter().any(is_signer)).then(|| Verdict::Signed {
+        (!revoked.contains(&signer.fingerprint)).then(|| Verdict::Signed {
             key_id: key_id.clone(),
             expired: *expired || signer.expires.is_some_and(|end| end < seconds_since_1970(now)),
         })

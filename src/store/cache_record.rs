@@ -89,9 +89,7 @@ struct Proof {
     version: String,
     platform: String,
     verdict: Verdict,
-    /// Missing in records of earlier versions.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    voucher: Option<RecordedVoucher>,
+    voucher: RecordedVoucher,
     signed: Vec<String>,
     listed: Vec<String>,
     vouched: Vec<String>,
@@ -132,24 +130,13 @@ impl RecordedVoucher {
     }
 }
 
-/// The voucher for a record of an earlier version. For a signature, such a record contains only the
-/// key id, which is the end of the fingerprint.
-fn earlier_voucher(verdict: &Verdict) -> Voucher {
-    match verdict {
-        Verdict::Signed { key_id, .. } => {
-            Voucher::Key(SignerFacts { fingerprint: key_id.clone(), expires: None })
-        }
-        Verdict::Checksum | Verdict::Unauthenticated => Voucher::Mirror,
-    }
-}
-
 impl Proof {
     fn of((id, proof): (&PackageId, &RememberedProof)) -> Self {
         Self {
             signed: texts(&proof.published.signed),
             listed: texts(&proof.published.listed),
             vouched: texts(&proof.published.vouched),
-            voucher: Some(RecordedVoucher::of(&proof.published.voucher)),
+            voucher: RecordedVoucher::of(&proof.published.voucher),
             address: id.addr.to_string(),
             version: id.version.to_string(),
             platform: id.platform.to_string(),
@@ -163,15 +150,13 @@ impl Proof {
             version: self.version.parse().ok()?,
             platform: self.platform.parse().ok()?,
         };
-        let verdict = self.verdict;
-        let voucher = self.voucher.map(RecordedVoucher::read);
         let published = Published {
-            voucher: voucher.unwrap_or_else(|| earlier_voucher(&verdict)),
+            voucher: self.voucher.read(),
             signed: hashes(&self.signed)?,
             listed: hashes(&self.listed)?,
             vouched: hashes(&self.vouched)?,
         };
-        Some((id, RememberedProof { verdict, published }))
+        Some((id, RememberedProof { verdict: self.verdict, published }))
     }
 }
 
@@ -245,20 +230,5 @@ mod tests {
         }
         let minor = text.replace("\"1.0\"", "\"1.7\"");
         assert_eq!(CacheRecord::parse(minor.as_bytes()), Some(record()));
-    }
-
-    #[test]
-    fn record_of_an_earlier_version_knows_its_keys_by_their_ids() {
-        let mut document: serde_json::Value = serde_json::from_str(&record().render()).unwrap();
-        for proof in document["proofs"].as_array_mut().unwrap() {
-            proof.as_object_mut().unwrap().remove("voucher");
-        }
-        let read = CacheRecord::parse(document.to_string().as_bytes()).unwrap();
-        let mut vouchers: Vec<Voucher> =
-            read.proofs.into_values().map(|it| it.published.voucher).collect();
-        vouchers.sort_by_key(|voucher| *voucher == Voucher::Mirror);
-        let key =
-            Voucher::Key(SignerFacts { fingerprint: "0123456789ABCDEF".to_owned(), expires: None });
-        assert_eq!(vouchers, [key, Voucher::Mirror, Voucher::Mirror]);
     }
 }

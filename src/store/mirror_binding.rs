@@ -44,7 +44,7 @@ impl Offer {
             filename: self.filename.clone(),
             sha256: package.digest(),
             size: package.size(),
-            h1: Some(h1),
+            h1,
             verdict: package.verdict().clone(),
             protocols: self.protocols.clone(),
             download_url: self.download_url.clone(),

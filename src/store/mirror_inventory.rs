@@ -57,8 +57,6 @@ pub struct MirroredProvider {
     pub records: BTreeSet<Version>,
     /// Whether there are versions that clients do not see.
     pub withheld: bool,
-    /// What earlier versions of this program wrote instead of records.
-    pub evidence: BTreeMap<Version, PathBuf>,
     /// The files of a registry, with SHA256SUMS documents and their signatures.
     pub registry: Vec<PathBuf>,
     /// Archives with hidden names, which a failed run of `terraform providers mirror` left (facts
@@ -262,10 +260,7 @@ impl MirroredProvider {
         if let Some(version) = canonical_version(name.strip_suffix(".json")) {
             return is_first(&mut self.documents, version, path);
         }
-        if let Some((version, kind)) = MirrorLayout::version_file_of(addr, name) {
-            if kind == "evidence.json" {
-                return is_first(&mut self.evidence, version, path);
-            }
+        if MirrorLayout::version_file_of(addr, name).is_some() {
             self.registry.push(path.clone());
             return true;
         }
@@ -375,7 +370,7 @@ impl MirroredProvider {
 
     /// Whether this program has written the documents about the provider.
     pub fn is_ours(&self) -> bool {
-        !self.records.is_empty() || !self.evidence.is_empty() || !self.registry.is_empty()
+        !self.records.is_empty() || !self.registry.is_empty()
     }
 
     /// Whether clients can use the mirror as the registry of the provider.
@@ -487,7 +482,6 @@ mod tests {
             "example.com/acme/net/terraform-provider-net_1.0.0_linux_amd64.zip",
             "example.com/acme/net/terraform-provider-net_1.0.0_SHA256SUMS",
             "example.com/acme/net/terraform-provider-net_1.0.0_SHA256SUMS.sig",
-            "example.com/acme/net/terraform-provider-net_1.0.0_evidence.json",
             "example.com/acme/net/versions",
             "example.com/acme/net/1.0.0/download/linux/amd64",
             "example.com/acme/net/1.0.0/download/linux/x.html/y",
@@ -519,7 +513,7 @@ mod tests {
         );
         assert_eq!(net.leftovers.len(), 1);
         assert_eq!((net.archives.len(), net.unpacked.len()), (3, 1));
-        assert_eq!((net.documents.len(), net.evidence.len()), (1, 1));
+        assert_eq!(net.documents.len(), 1);
         assert_eq!(net.registry.len(), 4);
         let lower_cased = net.archives.keys().filter(|key| net.is_lower_cased(addr, key));
         let versions: Vec<String> = lower_cased.map(|(version, _)| version.to_string()).collect();

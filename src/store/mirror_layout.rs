@@ -52,7 +52,7 @@ impl MirrorLayout {
         &self.root
     }
 
-    /// `HOST/NAMESPACE/TYPE` with the host in display form, for packages and evidence.
+    /// `HOST/NAMESPACE/TYPE` with the host in display form, for packages and records.
     pub fn provider_dir(&self, addr: &ProviderAddr) -> RootedPath {
         self.dir(addr.hostname().for_display(), addr)
     }
@@ -83,11 +83,6 @@ impl MirrorLayout {
     /// The detached signature of the SHA256SUMS document.
     pub fn signature(&self, addr: &ProviderAddr, version: &Version) -> RootedPath {
         self.version_file(addr, version, "SHA256SUMS.sig")
-    }
-
-    /// What earlier versions of this program wrote about a version's packages.
-    pub fn evidence(&self, addr: &ProviderAddr, version: &Version) -> RootedPath {
-        self.version_file(addr, version, "evidence.json")
     }
 
     /// The directory with one record for each package.
@@ -121,32 +116,18 @@ impl MirrorLayout {
         self.records_dir(addr).join(version.to_string())
     }
 
-    /// Where earlier versions of this program kept a record: beside those of other versions.
-    pub(super) fn flat_record(&self, id: &PackageId, digest: Sha256Digest) -> RootedPath {
-        self.records_dir(&id.addr).join(record_name(id, digest))
-    }
-
-    /// Whether a path is that of records, or of the evidence of an earlier version of this program.
+    /// Whether a path is that of records.
     pub fn is_record(path: &Path) -> bool {
-        let is_evidence = |name: &std::ffi::OsStr| {
-            let name = name.to_string_lossy();
-            name.starts_with("terraform-provider-") && name.ends_with("_evidence.json")
-        };
-        let mut names = path.ancestors().take(3).filter_map(Path::file_name);
-        names.any(|it| it == RECORDS_DIR) || path.file_name().is_some_and(is_evidence)
+        path.ancestors().take(3).filter_map(Path::file_name).any(|it| it == RECORDS_DIR)
     }
 
     /// The version, platform and digest in the path of a record below their directory.
     pub(super) fn package_of_record(path: &Path) -> Option<(Version, Platform, Sha256Digest)> {
         let names: Vec<&str> = path.iter().map(|name| name.to_str()).collect::<Option<_>>()?;
-        let (dir, name) = match names.as_slice() {
-            [dir, name] => (Some(*dir), *name),
-            [name] => (None, *name),
-            _ => return None,
-        };
+        let [dir, name] = names[..] else { return None };
         let (version, rest) = name.strip_suffix(".json")?.split_once('_')?;
         let (platform, digest) = rest.rsplit_once('_')?;
-        let is_usual = dir.is_none_or(|dir| dir == version);
+        let is_usual = dir == version;
         let parts = (version.parse().ok()?, platform.parse().ok()?, digest.parse().ok()?);
         let (version, platform, digest) = &parts;
         (is_usual && name == format!("{version}_{platform}_{digest}.json")).then_some(parts)
@@ -164,19 +145,12 @@ impl MirrorLayout {
         version.join(DOWNLOAD_DIR).join(platform.os()).join(platform.arch())
     }
 
-    /// Parses the name of a version's `SHA256SUMS`, `SHA256SUMS.sig` or `evidence.json` into the
-    /// version and the kind of file.
-    pub(super) fn version_file_of(
-        addr: &ProviderAddr,
-        name: &str,
-    ) -> Option<(Version, &'static str)> {
+    /// The version in the name of a `SHA256SUMS` document or its signature.
+    pub(super) fn version_file_of(addr: &ProviderAddr, name: &str) -> Option<Version> {
         let rest = name.strip_prefix("terraform-provider-")?;
         let rest = rest.strip_prefix(addr.ty())?.strip_prefix('_')?;
-        let kinds = ["SHA256SUMS", "SHA256SUMS.sig", "evidence.json"];
-        kinds.into_iter().find_map(|kind| {
-            let version = rest.strip_suffix(kind)?.strip_suffix('_')?;
-            Some((version.parse().ok()?, kind))
-        })
+        let rest = rest.strip_suffix(".sig").unwrap_or(rest);
+        rest.strip_suffix("_SHA256SUMS")?.parse().ok()
     }
 
     /// The version and platform in an archive's name, as far as the tools read it. They lower-case the
@@ -345,42 +319,17 @@ mod tests {
     }
 
     #[test]
-    fn evidence_leads_back_to_its_version() {
-        let addr = ProviderAddr::parse_canonical("example.com/acme/net").unwrap();
-        let version_of = |name: &str| {
-            let (version, kind) = MirrorLayout::version_file_of(&addr, name)?;
-            (kind == "evidence.json").then_some(version)
-        };
-        let layout = MirrorLayout::new("/m");
-        for text in ["1.0.0", "1.0.0-Beta1", "1.0.0+b1"] {
-            let version = text.parse().unwrap();
-            let path = layout.evidence(&addr, &version);
-            let name = path.file_name().unwrap().to_str().unwrap();
-            assert_eq!(version_of(name), Some(version));
-        }
-        for name in [
-            "terraform-provider-net_1.0.0_SHA256SUMS",
-            "terraform-provider-dns_1.0.0_evidence.json",
-            "terraform-provider-net_x_evidence.json",
-            "index.json",
-        ] {
-            assert_eq!(version_of(name), None, "{name}");
-        }
-    }
-
-    #[test]
     fn record_leads_back_to_its_package() {
         let (layout, digest) = (MirrorLayout::new("/m"), Sha256Digest::of(b"x"));
         for version in ["1.0.0", "1.0.0-Beta1", "1.0.0+b1"] {
             let id = id("example.com/acme/net", version);
-            for path in [layout.record(&id, digest), layout.flat_record(&id, digest)] {
-                let path = path.strip_prefix(layout.records_dir(&id.addr)).unwrap();
-                let expected = Some((id.version.clone(), id.platform.clone(), digest));
-                assert_eq!(MirrorLayout::package_of_record(path), expected);
-                let text = path.to_str().unwrap();
-                for other in [text.replacen("1.0.0", "1.0", 1), text.to_uppercase()] {
-                    assert_eq!(MirrorLayout::package_of_record(Path::new(&other)), None, "{other}");
-                }
+            let path = layout.record(&id, digest);
+            let path = path.strip_prefix(layout.records_dir(&id.addr)).unwrap();
+            let expected = Some((id.version.clone(), id.platform.clone(), digest));
+            assert_eq!(MirrorLayout::package_of_record(path), expected);
+            let text = path.to_str().unwrap();
+            for other in [text.replacen("1.0.0", "1.0", 1), text.to_uppercase()] {
+                assert_eq!(MirrorLayout::package_of_record(Path::new(&other)), None, "{other}");
             }
         }
     }
@@ -392,8 +341,8 @@ mod tests {
         let document = layout.version_document(&id.addr, &id.version);
         assert_eq!(*document, *Path::new("/m/xn--bcher-kva.example/acme/net/1.0.0.json"));
         assert_eq!(
-            *layout.evidence(&id.addr, &id.version),
-            *Path::new("/m/bücher.example/acme/net/terraform-provider-net_1.0.0_evidence.json")
+            *layout.shasums(&id.addr, &id.version),
+            *Path::new("/m/bücher.example/acme/net/terraform-provider-net_1.0.0_SHA256SUMS")
         );
     }
 }

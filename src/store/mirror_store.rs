@@ -11,7 +11,6 @@
 //! archive counts as present only if it has the recorded size. [`ProviderProofs`] decides what the
 //! records prove.
 
-use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -47,8 +46,6 @@ pub struct MirrorStore {
     /// A temporary file in the mirror that shows other processes that this one is changing it. It exists
     /// from the first lock until the last clone of this value is dropped. Buckets have none.
     sign: Arc<Mutex<Option<TempFile>>>,
-    /// The providers whose records this run has brought up to date.
-    updated: Arc<Mutex<BTreeSet<ProviderAddr>>>,
 }
 
 /// How closely to check existing packages.
@@ -100,8 +97,8 @@ impl MirrorStore {
 
     /// Creates a store for the mirror in `tree`.
     pub fn in_tree(tree: Arc<dyn FileTree>) -> Self {
-        let (rules, hashes, sign, updated) = Default::default();
-        Self { layout: MirrorLayout::new(""), tree, rules, hashes, sign, updated }
+        let (rules, hashes, sign) = Default::default();
+        Self { layout: MirrorLayout::new(""), tree, rules, hashes, sign }
     }
 
     /// Sets the rules for judging the mirror's proofs.
@@ -257,7 +254,7 @@ impl MirrorStore {
     pub fn known_hashes(id: &PackageId, proofs: &ProviderProofs) -> Vec<PackageHash> {
         let record = proofs.record_of(id);
         let zh = record.map(|it| PackageHash::zh(it.sha256));
-        zh.into_iter().chain(record.and_then(|it| it.h1.clone())).collect()
+        zh.into_iter().chain(record.map(|it| it.h1.clone())).collect()
     }
 
     /// The package, if its record is proved and has the hashes of its archive and unpacked files
@@ -281,9 +278,8 @@ impl MirrorStore {
                 false
             }
         };
-        let has_h1 =
-            |h1: &PackageHash| self.hashes.h1_of(&archive, record.sha256).as_ref() == Some(h1);
-        Ok((is_proved && record.h1.as_ref().is_none_or(has_h1)).then_some(kept))
+        let has_h1 = || self.hashes.h1_of(&archive, record.sha256).as_ref() == Some(&record.h1);
+        Ok((is_proved && has_h1()).then_some(kept))
     }
 
     /// Deletes an archive and unpacked files that are not the proved ones, so that the mirror no longer claims
@@ -348,7 +344,6 @@ impl MirrorStore {
     ) -> Result<(), StoreError> {
         let id = package.id();
         check_version_name(&id.version, &[id.addr.ty(), &id.platform.to_string()])?;
-        self.update_records_once(&id.addr)?;
         // Another process may have changed the mirror, and the first comparison was made before the
         // digest was known.
         let records = self.records_of(&id.addr, &id.version)?;
@@ -382,15 +377,6 @@ impl MirrorStore {
         };
         let is_plain = |name: &str| name.split('.').skip(1).all(is_inert);
         Ok(disk::stamps_below(dir)?.into_keys().find(|path| !path.split('/').all(is_plain)))
-    }
-
-    fn update_records_once(&self, addr: &ProviderAddr) -> Result<(), StoreError> {
-        let mut updated = self.updated.lock().unwrap_or_else(PoisonError::into_inner);
-        if !updated.contains(addr) {
-            self.update_records(addr)?;
-            updated.insert(addr.clone());
-        }
-        Ok(())
     }
 
     pub(super) fn write_record(&self, id: &PackageId, record: &Record) -> Result<(), StoreError> {

@@ -78,9 +78,9 @@ impl ViewSubject {
         };
         let version = |text: &str| text.parse::<Version>().ok().filter(|it| it.to_string() == text);
         if let Some([name]) = below(&layout.provider_dir(addr)).as_deref()
-            && let Some((version, kind)) = MirrorLayout::version_file_of(addr, name)
+            && let Some(version) = MirrorLayout::version_file_of(addr, name)
         {
-            return (kind != "evidence.json").then_some(Self::Version(version));
+            return Some(Self::Version(version));
         }
         match below(&layout.network_dir(addr))?.as_slice() {
             ["index.json" | "versions"] => Some(Self::Provider),
@@ -145,7 +145,7 @@ impl<'a> Views<'a> {
         }
         self.index.versions.insert(version.clone());
         let entry = |(platform, record): (&&Platform, &&Record)| {
-            let hashes = record.h1.iter().cloned().chain([PackageHash::zh(record.sha256)]);
+            let hashes = [record.h1.clone(), PackageHash::zh(record.sha256)].into_iter();
             let url = self.layout.archive_url(&self.id(version, platform));
             ((*platform).clone(), ArchiveEntry::new(url, hashes))
         };

@@ -42,7 +42,7 @@ pub use install_store::{InstallStore, InstalledPackage};
 pub use mirror_binding::Offer;
 pub use mirror_inventory::{MirrorInventory, MirroredProvider};
 pub use mirror_layout::MirrorLayout;
-pub use mirror_records::{FiledRecord, ProviderRecords, ReadRecords, RecordForm};
+pub use mirror_records::{FiledRecord, ProviderRecords, ReadRecords};
 pub use mirror_store::{
     KeptPackage, MirrorLock, MirrorPause, MirrorStore, PresentCheck, read_document,
 };

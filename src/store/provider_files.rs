@@ -7,7 +7,6 @@ use crate::address::{Platform, ProviderAddr};
 use crate::disk::FileTree;
 use crate::document::PackageId;
 use crate::hash::Sha256Digest;
-use crate::store::mirror_layout::RECORDS_DIR;
 use crate::store::{MirrorLayout, StoreError, ViewSubject};
 use crate::version::Version;
 
@@ -41,59 +40,16 @@ impl<'a> ProviderFiles<'a> {
         addr: &'a ProviderAddr,
         version: &Version,
     ) -> Result<Self, StoreError> {
-        let layout = MirrorLayout::new("");
-        let records = tree.files(&layout.records_of(addr, version))?;
-        let evidence = PathBuf::from(layout.evidence(addr, version));
-        Ok(Self { addr, paths: records.into_iter().chain([evidence]).collect() })
+        let paths = tree.files(&MirrorLayout::new("").records_of(addr, version))?;
+        Ok(Self { addr, paths })
     }
 
-    pub(super) fn addr(&self) -> &'a ProviderAddr {
-        self.addr
-    }
-
-    /// The records, each once.
     pub(super) fn records(&self) -> impl Iterator<Item = (&Path, RecordKey)> {
-        let mut usual = HashSet::new();
-        if self.all_records().any(|(path, _)| is_flat(path)) {
-            let records = self.all_records().filter(|(path, _)| !is_flat(path));
-            usual.extend(records.map(|(_, key)| key));
-        }
-        self.all_records().filter(move |(path, key)| !is_flat(path) || !usual.contains(key))
-    }
-
-    /// The records that an earlier version of this program wrote, and where they should be.
-    pub(super) fn flat_records(&self) -> impl Iterator<Item = (&Path, PathBuf)> {
-        let flat = self.all_records().filter(|(path, _)| is_flat(path));
-        flat.map(|(path, key)| (path, self.usual_path(&key)))
-    }
-
-    fn all_records(&self) -> impl Iterator<Item = (&Path, RecordKey)> {
         let dir = MirrorLayout::new("").records_dir(self.addr);
         self.paths.iter().filter_map(move |path| {
             let below = path.strip_prefix(&dir).ok()?;
             Some((path.as_path(), MirrorLayout::package_of_record(below)?))
         })
-    }
-
-    fn usual_path(&self, (version, platform, digest): &RecordKey) -> PathBuf {
-        let (version, platform) = (version.clone(), platform.clone());
-        let id = PackageId { addr: self.addr.clone(), version, platform };
-        MirrorLayout::new("").record(&id, *digest).into()
-    }
-
-    /// Whether this version of the program has written all that is known.
-    pub(super) fn is_current(&self) -> bool {
-        self.evidence().is_empty() && self.flat_records().next().is_none()
-    }
-
-    /// The versions with evidence of an earlier version of this program.
-    pub(super) fn evidence(&self) -> BTreeSet<Version> {
-        let layout = MirrorLayout::new("");
-        let version = |(path, name): (&Path, &str)| {
-            let (version, _) = MirrorLayout::version_file_of(self.addr, name)?;
-            (*layout.evidence(self.addr, &version) == *path).then_some(version)
-        };
-        self.names().filter_map(version).collect()
     }
 
     /// The archives in their usual places.
@@ -115,9 +71,4 @@ impl<'a> ProviderFiles<'a> {
     fn names(&self) -> impl Iterator<Item = (&Path, &str)> {
         self.paths.iter().filter_map(|path| Some((path.as_path(), path.file_name()?.to_str()?)))
     }
-}
-
-/// Whether a record is beside those of other versions, as earlier versions of this program wrote them.
-pub(super) fn is_flat(record: &Path) -> bool {
-    record.parent().is_some_and(|dir| dir.ends_with(RECORDS_DIR))
 }

@@ -61,7 +61,7 @@ impl MirrorStore {
             filename: id.archive_name(),
             sha256,
             size,
-            h1: Some(h1),
+            h1,
             verdict: Verdict::Unauthenticated,
             protocols: Vec::new(),
             download_url: None,
@@ -90,7 +90,6 @@ impl MirrorStore {
 
     /// Deletes the record of an archive that is not the package of its source. Blocks.
     pub fn forget(&self, id: &PackageId, digest: Sha256Digest) -> Result<(), StoreError> {
-        self.tree.remove(&self.layout.flat_record(id, digest))?;
         Ok(self.tree.remove(&self.layout.record(id, digest))?)
     }
 }

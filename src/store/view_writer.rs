@@ -1,29 +1,23 @@
-//! Writes the views of a mirror, and brings mirrors of earlier versions up to date before.
+//! Writes the views of a mirror.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use crate::address::{Platform, ProviderAddr};
-use crate::disk;
-use crate::document::{PackageId, Record};
-use crate::hash::{PackageHash, Sha256Digest};
-use crate::store::mirror_records::RECORD_CAP;
+use crate::document::PackageId;
+use crate::hash::Sha256Digest;
 use crate::store::provider_files::ProviderFiles;
 use crate::store::{
-    FiledRecord, MirrorStore, ProviderProofs, ReadRecords, RecordForm, StoreError, VersionProof,
-    View, WithheldVersions, each_view,
+    MirrorStore, ProviderProofs, ReadRecords, StoreError, View, WithheldVersions, each_view,
 };
 use crate::version::Version;
-
-/// For the records of a version's missing archives, in bytes. Even with many platforms, they need less.
-const ABSENT_ROOM: usize = 1 << 20;
 
 impl MirrorStore {
     /// The result of [`Self::write_views`] if it would change nothing, and if the records are still
     /// those of `proofs`. Blocks.
     pub fn current_views(&self, proofs: &ProviderProofs) -> Result<Option<usize>, StoreError> {
         let files = self.files(proofs.addr())?;
-        let is_known = files.is_current() && has_only_records_of(&files, proofs);
+        let is_known = has_only_records_of(&files, proofs);
         if !is_known || proofs.records().is_empty() {
             return Ok(is_known.then_some(0));
         }
@@ -47,7 +41,6 @@ impl MirrorStore {
         addr: &ProviderAddr,
         disproved: &BTreeSet<PackageId>,
     ) -> Result<usize, StoreError> {
-        self.update_records(addr)?;
         let mut files = self.files(addr)?;
         loop {
             let records = ReadRecords::read(&*self.tree, &files).all()?;
@@ -106,72 +99,12 @@ impl MirrorStore {
         }
         Ok(())
     }
-
-    /// Replaces what earlier versions of this program wrote by records in their usual places. Blocks.
-    pub(super) fn update_records(&self, addr: &ProviderAddr) -> Result<(), StoreError> {
-        let files = self.files(addr)?;
-        self.move_flat_records(&files)?;
-        let versions = files.evidence();
-        if versions.is_empty() {
-            return Ok(());
-        }
-        let proofs = self.proofs(addr)?;
-        for version in versions {
-            let mut room = ABSENT_ROOM;
-            for filed in
-                proofs.records_of(&version).iter().filter(|it| it.form == RecordForm::Evidence)
-            {
-                let (id, mut record) = (filed.id(addr, &version), filed.record.clone());
-                if self.has_archive(&id) {
-                    record.h1 = record.h1.or_else(|| self.h1_of(&id, &filed.record));
-                } else if !Self::is_missed(filed, &proofs.prove(&version), &mut room) {
-                    continue;
-                }
-                self.write_record(&id, &record)?;
-            }
-            self.tree.remove(&self.layout.evidence(addr, &version))?;
-        }
-        Ok(())
-    }
-
-    /// Moves records into the directories of their versions, many at a time, since each write is synced.
-    fn move_flat_records(&self, files: &ProviderFiles) -> Result<(), StoreError> {
-        const AT_ONCE: usize = 100;
-        let flat: Vec<(&Path, PathBuf)> = files.flat_records().collect();
-        for flat in flat.chunks(AT_ONCE) {
-            let mut documents = Vec::new();
-            for (path, usual) in flat {
-                let document = self.tree.read(path, RECORD_CAP)?;
-                documents.extend(document.map(|it| (usual.as_path(), it)));
-            }
-            let documents = documents.iter().map(|(path, it)| (*path, it.as_slice()));
-            self.tree.write_all(&documents.collect::<Vec<_>>())?;
-            flat.iter().try_for_each(|(path, _)| self.tree.remove(path))?;
-        }
-        Ok(())
-    }
-
-    /// Whether a package without an archive was there once. A stranger can name any number of packages.
-    fn is_missed(filed: &FiledRecord, proof: &VersionProof, room: &mut usize) -> bool {
-        let left = room.checked_sub(filed.record.render().len());
-        *room = left.unwrap_or(0);
-        left.is_some() && proof.flaw_of(filed).is_none()
-    }
-
-    /// The `h1:` of an archive, if it is the recorded one.
-    fn h1_of(&self, id: &PackageId, record: &Record) -> Option<PackageHash> {
-        let archive = self.fetch_archive(id).ok()?;
-        let is_right = disk::sha256(&archive).is_ok_and(|it| it == record.sha256);
-        if is_right { self.hashes.h1_of(&archive, record.sha256) } else { None }
-    }
 }
 
 fn has_only_records_of(files: &ProviderFiles, proofs: &ProviderProofs) -> bool {
     let has = |(version, platform, digest): (Version, Platform, Sha256Digest)| {
         let mut records = proofs.records_of(&version).iter();
-        records.any(|it| {
-            it.platform == platform && it.record.sha256 == digest && it.form != RecordForm::Evidence
-        })
+        records.any(|it| it.platform == platform && it.record.sha256 == digest)
     };
     files.records().all(|(_, key)| has(key))
 }

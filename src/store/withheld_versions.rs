@@ -185,7 +185,6 @@ impl MirrorStore {
         let hidden = there.places().filter(|((version, _), _)| is_hidden(withheld, version));
         let mut hidden = hidden.peekable();
         if hidden.peek().is_some() {
-            self.update_records(addr)?;
             let proofs = self.proofs(addr)?;
             for ((version, platform), path) in hidden {
                 let id = PackageId { addr: addr.clone(), version, platform };
@@ -265,7 +264,7 @@ impl MirrorStore {
     pub fn versions(&self, addr: &ProviderAddr) -> Result<BTreeSet<Version>, StoreError> {
         let there = MirroredProvider::of(&*self.tree, addr)?;
         let places = there.places().map(|((version, _), _)| version);
-        let recorded = there.records.iter().chain(there.evidence.keys()).cloned();
+        let recorded = there.records.iter().cloned();
         Ok(recorded.chain(places).collect())
     }
 

@@ -6,8 +6,8 @@ use std::fmt::Debug;
 use provender::address::{Hostname, Tool};
 use provender::document::lock_file::tool_of_header;
 use provender::document::{
-    EvidenceFiles, JsonDocumentError, Locks, MirrorIndex, PackageAnswer, ProjectFile, Record,
-    RecordReader, Shasums, VersionDocument, VersionsAnswer,
+    JsonDocumentError, Locks, MirrorIndex, PackageAnswer, ProjectFile, Record, RecordReader,
+    Shasums, VersionDocument, VersionsAnswer,
 };
 use provender::registry::{ServiceId, Services};
 use provender::version::Version;
@@ -152,8 +152,6 @@ pub(super) fn mirror_documents(input: &[u8]) {
 pub(super) fn records(input: &[u8]) {
     let read = |document: &[u8]| RecordReader::default().read(document);
     let _ = same_again(input, read, Record::render);
-    let files = EvidenceFiles { evidence: input.to_vec(), ..EvidenceFiles::default() };
-    let _ = told(files.records(&mut RecordReader::default()));
 }
 
 /// What is read and written is read again as the same.

@@ -134,7 +134,7 @@ impl<'c> Checks<'c> {
     fn other_h1(&self, key: &(Version, Platform), record: &Record) -> Option<Finding> {
         let id = self.state.id(key);
         let right = &self.facts.get(&id).and_then(sound)?.h1_zip;
-        let wrong = record.h1.as_ref().filter(|h1| *h1 != right)?;
+        let wrong = Some(&record.h1).filter(|h1| *h1 != right)?;
         let path = self.state.layout.record(&id, record.sha256);
         Some(Finding::new(FindingKind::Mismatch, &id).at(&path).got(wrong).expected(right))
     }

@@ -29,7 +29,7 @@ use crate::ops::{
     Subject, Verification,
 };
 use crate::package::{ExpiredKeys, Signer};
-use crate::store::{MirrorStore, MirroredProvider, RecordForm};
+use crate::store::{MirrorStore, MirroredProvider};
 use crate::version::Version;
 
 #[derive(Debug, Clone)]
@@ -66,7 +66,7 @@ pub async fn verify_mirror(
     let mut findings: Vec<Finding> = inventory.stray.iter().map(stray).collect();
     let mut looked_at = BTreeMap::new();
     let mut unread = BTreeSet::new();
-    let (mut unknown, mut has_older) = (KnownSigners::default(), false);
+    let mut unknown = KnownSigners::default();
     let hands = Semaphore::new(request.jobs);
     let mut providers = stream::iter(inventory.providers)
         .map(|(addr, there)| verify_provider(addr, there, request, &hands))
@@ -79,10 +79,6 @@ pub async fn verify_mirror(
         unread.extend(provider.unread);
         failures.extend(provider.failures);
         unknown.merge(&provider.unknown_signers);
-        has_older |= provider.is_older;
-    }
-    if has_older {
-        reporter.warning("an earlier version of `provender` wrote some of the records, so clients cannot use this mirror as a registry for all providers; the next run of `provender mirror` updates them");
     }
     tell_unknown_signers(&unknown, reporter);
     let modules = modules.unwrap_or_else(|error| {
@@ -120,8 +116,6 @@ struct VerifiedProvider {
     expired: Vec<String>,
     /// What clients learn of versions that they do not see.
     withheld: Vec<String>,
-    /// Whether an earlier version of this program wrote some of the records.
-    is_older: bool,
 }
 
 /// Verifies the signatures of a provider while its packages are read. Each file takes one of the
@@ -163,7 +157,6 @@ impl VerifiedProvider {
             unknown_signers: unknown_signers(&state),
             expired: expired(&state),
             withheld: withheld(&state),
-            is_older: is_older(&state),
         }
     }
 }
@@ -254,11 +247,6 @@ fn tell_unknown_signers(unknown: &KnownSigners, reporter: &dyn Reporter) {
             reporter.note(&line);
         }
     }
-}
-
-fn is_older(state: &ProviderState) -> bool {
-    let mut records = state.proofs.records().values().flatten();
-    records.any(|it| it.form == RecordForm::Evidence)
 }
 
 fn withheld(state: &ProviderState) -> Vec<String> {

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use crate::ops::verify::mirror::state::ProviderState;
 use crate::ops::{Finding, FindingKind, Subject};
-use crate::store::{FiledRecord, RecordForm, View, ViewSubject, each_view};
+use crate::store::{View, ViewSubject, each_view};
 
 /// The views of a provider with records that are missing, differ, or should not exist.
 pub(in crate::ops) fn view_findings(state: &ProviderState) -> Vec<Finding> {
@@ -22,10 +22,7 @@ pub(in crate::ops) fn view_findings(state: &ProviderState) -> Vec<Finding> {
                 Some("it differs from what `provender mirror` writes for this mirror")
             }
         };
-        // Mirrors of earlier versions have no files of a registry until the next run of `mirror`.
-        let may_be_missing =
-            matches!(found, Ok(None)) && !is_json(&view.path) && is_older(state, &view.path);
-        if !is_doubted(state, &view.path) && !may_be_missing {
+        if !is_doubted(state, &view.path) {
             findings.extend(problem.map(|problem| finding(state, &view.path, problem)));
         }
         expected.insert(view.path);
@@ -37,9 +34,7 @@ pub(in crate::ops) fn view_findings(state: &ProviderState) -> Vec<Finding> {
     let there = &state.there;
     let views = there.index.iter().chain(there.documents.values()).chain(&there.registry);
     for path in views.filter(|path| !expected.contains(*path)) {
-        // Earlier versions keep SHA256SUMS beside their evidence.
-        let is_evidence = is_of_release(path) && is_older(state, path);
-        if !is_doubted(state, path) && !is_evidence {
+        if !is_doubted(state, path) {
             findings.push(finding(state, path, "no proved package needs it"));
         }
     }
@@ -52,26 +47,6 @@ fn is_doubted(state: &ProviderState, path: &Path) -> bool {
         Some(version) => state.doubted.contains(&version),
         None => !state.doubted.is_empty(),
     }
-}
-
-/// Whether an earlier version of this program wrote the version of a view, or all versions.
-fn is_older(state: &ProviderState, path: &Path) -> bool {
-    let is_older =
-        |records: &[FiledRecord]| records.iter().any(|it| it.form == RecordForm::Evidence);
-    match subject(state, path).version {
-        Some(version) => is_older(state.proofs.records_of(&version)),
-        None => state.proofs.records().values().all(|records| is_older(records)),
-    }
-}
-
-fn is_json(path: &Path) -> bool {
-    path.extension().is_some_and(|it| it == "json")
-}
-
-/// Whether a file is a SHA256SUMS document or its signature.
-fn is_of_release(path: &Path) -> bool {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    name.ends_with("_SHA256SUMS") || name.ends_with("_SHA256SUMS.sig")
 }
 
 fn subject(state: &ProviderState, path: &Path) -> Subject {
