@@ -10,7 +10,7 @@ use crate::hash::Sha256Digest;
 pub enum PackageIdentity {
     /// A git repository at this commit.
     Commit(CommitId),
-    /// An archive with this SHA-256 digest.
+    /// An archive with this SHA-256 digest, or a directory in a bucket with this digest in its `h1:` hash.
     Archive(Sha256Digest),
     /// A directory on this machine, which has no history.
     Directory,

@@ -97,7 +97,12 @@ pub(super) fn h1_of_entries(entries: &[Entry], digests: &[Sha256Digest]) -> Pack
 
 /// The hash over one line per file, sorted by the bytes of the name (facts 4.3). A line is the
 /// content's digest or description, two spaces, and the name. Names must not contain line feeds.
-pub(super) fn h1_of_lines<N: AsRef<[u8]>, C: Display>(mut lines: Vec<(N, C)>) -> PackageHash {
+pub(super) fn h1_of_lines<N: AsRef<[u8]>, C: Display>(lines: Vec<(N, C)>) -> PackageHash {
+    PackageHash::h1(digest_of_lines(lines))
+}
+
+/// The digest that [`h1_of_lines`] encodes.
+pub(super) fn digest_of_lines<N: AsRef<[u8]>, C: Display>(mut lines: Vec<(N, C)>) -> Sha256Digest {
     lines.sort_by(|(one, _), (other, _)| one.as_ref().cmp(other.as_ref()));
     let mut hash = Sha256::new();
     let mut column = String::with_capacity(72);
@@ -108,7 +113,7 @@ pub(super) fn h1_of_lines<N: AsRef<[u8]>, C: Display>(mut lines: Vec<(N, C)>) ->
         hash.update(name.as_ref());
         hash.update(b"\n");
     }
-    PackageHash::h1(Sha256Digest(hash.finalize().into()))
+    Sha256Digest(hash.finalize().into())
 }
 
 /// All files below a directory, including hidden ones. Links are listed, not followed. The limits

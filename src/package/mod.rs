@@ -45,7 +45,7 @@ pub use keyring::KeyTextError;
 pub use module::{
     ChecksumSource, ChecksumTextError, FormatChoice, ModuleArchiveError, ModuleChecksum,
     ModuleFilesError, ModuleFormat, ModuleLimits, ModulePackError, ModuleTarget, PlacedSize,
-    are_within, digest_of_packed, has_links, hash_of_module, pack_module, package_size,
+    are_within, digest_of_module, has_links, hash_of_module, pack_module, package_size,
     placeable_size, unpack_module,
 };
 pub use openpgp::{Expired, Signer, fingerprints, revoked_keys, verify_detached};

@@ -2,7 +2,10 @@
 
 use std::fs;
 
+use provender::hash::PackageHash;
+
 use super::mirror_modules::{locate, publish, scene};
+use super::module_lock::locked;
 use super::module_scene::{call, file};
 use super::scene::{HOST, Scene, module};
 use crate::support::archive::zip;
@@ -108,6 +111,15 @@ fn changed_object_is_not_the_locked_one() {
     bucket.put("dir/main.tf", "# evil\n");
     install(&scene, &[&source], &["--locked"]).expect_code(10);
     assert!(signers(&bucket.server).iter().all(|key| key == "own"));
+}
+
+#[test]
+fn directory_is_identified_by_the_hash_of_its_files() {
+    let (scene, bucket) = filled();
+    scene.cx.write("main.tf", call("a", &source(&bucket, "dir2")));
+    scene.run(["lock", "--modules-only"]).expect_code(0);
+    let digest = locked(&scene, "archive").replace("sha256:", "").parse().unwrap();
+    assert_eq!(PackageHash::h1(digest).as_str(), locked(&scene, "hash"));
 }
 
 #[test]

@@ -160,15 +160,13 @@ fn an_archive_changed_behind_its_version_is_refused_with_both_hashes() {
 }
 
 #[test]
-fn a_recut_archive_of_the_same_files_is_refused() {
+fn archive_of_a_registry_with_the_locked_files_is_accepted_however_it_is_packed() {
     let scene = scene();
     scene.cx.write("main.tf", far());
     lock(&scene, &[]).expect_code(0);
     recut_archive(&scene);
-    let outcome = scene.install(["--locked", "--no-cache"]).expect_code(10);
-    let told = format!("its files have the locked hash `{}`", locked(&scene, "hash"));
-    assert!(outcome.stderr.contains(&told), "{outcome}");
-    assert!(!is_installed(&scene, "far"));
+    scene.install(["--locked", "--no-cache"]).expect_code(0);
+    assert!(is_installed(&scene, "far"));
 }
 
 #[test]

@@ -342,7 +342,7 @@ impl Site<'_, '_> {
             ..locked.clone()
         });
         if let Some(locked) = &locked {
-            check_received(&received, &hash, locked).await?;
+            check_received(&received, &hash, locked)?;
         }
         let package = received.whole.clone();
         let directory = on_blocking_pool(move || subdir.find(&package)).await?;
@@ -361,7 +361,7 @@ impl Site<'_, '_> {
         };
         let old = self.old.calls.get(&call.key);
         let old = old.filter(|old| tells_package(old, &call.source));
-        Ok(Read { dir, package, locked: as_locked(received, new, old).await })
+        Ok(Read { dir, package, locked: as_locked(&received, new, old) })
     }
 
     /// Enters the lock entry of a call.
@@ -379,17 +379,13 @@ impl Site<'_, '_> {
 
 /// The new lock entry of a package. Behind a mirror this is the old entry, so that the lock keeps
 /// the publisher's package.
-async fn as_locked(
-    received: Received,
-    new: LockedModule,
-    old: Option<&LockedModule>,
-) -> LockedModule {
+fn as_locked(received: &Received, new: LockedModule, old: Option<&LockedModule>) -> LockedModule {
     match old {
         Some(old)
             if (&old.source, &old.version, &old.directory)
                 == (&new.source, &new.version, &new.directory) =>
         {
-            let fits = check_received(&received, &new.hash, old).await;
+            let fits = check_received(received, &new.hash, old);
             fits.map_or(new, |()| old.clone())
         }
         Some(_) | None => new,

@@ -9,7 +9,7 @@ use crate::document::{
     CommitId, KeptFile, LockedModule, ModuleEvidence, ModuleHash, PackageIdentity,
 };
 use crate::ops::blocking::on_blocking_pool;
-use crate::ops::modules::mismatch::{Received, check_directory, check_received};
+use crate::ops::modules::mismatch::{Received, check_directory, check_received, may_be_repacked};
 use crate::ops::{ModuleInstallError, ModuleMismatch};
 use crate::package::{has_links, hash_of_module};
 use crate::source::{ModuleFetchError, find_subdir};
@@ -93,7 +93,7 @@ impl Expected {
         let identity = identity.clone();
         let received = Received::new(identity, whole);
         for locked in &self.locked {
-            check_received(&received, &hash, locked).await?;
+            check_received(&received, &hash, locked)?;
         }
         Ok(())
     }
@@ -136,13 +136,9 @@ impl Expected {
         let mut fit = FarSideFit::Fits;
         for locked in &self.locked {
             let has_files = hash == locked.hash;
-            // Without an origin in the evidence, only the mirror's archive can be compared, as on
-            // the far side.
-            let is_packed =
-                packed.as_ref() == Some(&locked.identity) || evidence.identity.is_none();
             if *origin == locked.identity {
                 fit = if has_files { fit } else { FarSideFit::Refused };
-            } else if !(is_packed && has_files) {
+            } else if !(has_files && may_be_repacked(origin, locked)) {
                 return Err(mismatch(locked, origin.clone(), Some(hash)));
             }
         }

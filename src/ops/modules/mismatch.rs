@@ -2,9 +2,9 @@
 //!
 //! The package's identity and the hash of its files, including hidden ones, both have to match. So
 //! a tag that was moved to another commit and an archive that was packed again are reported even if
-//! the files are the same. One archive is accepted without being locked: the one that `mirror`
-//! creates from the locked files, because packing them again gives the same bytes. So a module lock
-//! works on both sides of an air gap.
+//! the files are the same. The exception is an archive of a registry's module: `mirror` packs these
+//! again, and a module lock has to work on both sides of an air gap. The files decide then
+//! (promise 4).
 
 use std::fmt;
 use std::path::PathBuf;
@@ -14,10 +14,9 @@ use tokio::sync::OnceCell;
 
 use crate::address::PackageDir;
 use crate::document::{LockedModule, ModuleHash, ModuleLock, PackageIdentity};
-use crate::hash::Sha256Digest;
 use crate::ops::ModuleInstallError;
 use crate::ops::blocking::on_blocking_pool;
-use crate::package::{DirectoryHashError, digest_of_packed, hash_of_module};
+use crate::package::{DirectoryHashError, hash_of_module};
 
 #[derive(Debug, Clone)]
 pub(in crate::ops) struct Received {
@@ -127,7 +126,7 @@ pub(in crate::ops) async fn check_package(
     let Some(locked) = locked else {
         return Ok(());
     };
-    check_received(received, received.hash().await?, locked).await
+    check_received(received, received.hash().await?, locked)
 }
 
 /// Fails if the files of the package installed in `dir` differ from the locked ones. Copies may
@@ -145,7 +144,7 @@ pub(in crate::ops) async fn check_installed_files(
 }
 
 /// Fails if a package whose files have the hash `hash` is not the locked one.
-pub(in crate::ops) async fn check_received(
+pub(in crate::ops) fn check_received(
     received: &Received,
     hash: &ModuleHash,
     locked: &LockedModule,
@@ -153,7 +152,7 @@ pub(in crate::ops) async fn check_received(
     let Some(mismatch) = ModuleMismatch::find(locked, Some(&received.identity), hash) else {
         return Ok(());
     };
-    if *hash == locked.hash && is_packing(received, locked).await {
+    if *hash == locked.hash && may_be_repacked(&received.identity, locked) {
         return Ok(());
     }
     Err(ModuleInstallError::LockMismatch(Box::new(mismatch)))
@@ -172,29 +171,12 @@ pub(in crate::ops) fn check_directory(
     Err(Box::new(OtherDirectory { from, got, expected }))
 }
 
-/// Whether one of the two archives is the one that `mirror` creates from the received files: the
-/// received archive, behind a mirror, or the locked one, if it was locked behind a mirror.
-async fn is_packing(received: &Received, locked: &LockedModule) -> bool {
-    let archives: Vec<_> =
-        [&received.identity, &locked.identity].into_iter().filter_map(digest_of).collect();
-    if archives.is_empty() {
-        return false;
-    }
-    let whole = received.whole.clone();
-    match on_blocking_pool(move || digest_of_packed(&whole)).await {
-        Ok(packed) => archives.contains(&packed),
-        Err(error) => {
-            log::info!("cannot pack the received files for a comparison: {error}");
-            false
-        }
-    }
-}
-
-fn digest_of(identity: &PackageIdentity) -> Option<Sha256Digest> {
-    match identity {
-        PackageIdentity::Archive(digest) => Some(*digest),
-        PackageIdentity::Commit(_) | PackageIdentity::Directory => None,
-    }
+/// Whether `mirror` may have packed one of the two from the files of the other: the received archive,
+/// behind a mirror, or the locked one, if it was locked behind a mirror. The digest of such an archive
+/// depends on the compressor, so it cannot be computed from the files.
+pub(in crate::ops) fn may_be_repacked(received: &PackageIdentity, locked: &LockedModule) -> bool {
+    let is_archive = |it| matches!(it, &PackageIdentity::Archive(_));
+    locked.version.is_some() && (is_archive(received) || is_archive(&locked.identity))
 }
 
 #[cfg(test)]

@@ -30,8 +30,11 @@ use crate::hash::Sha256Digest;
 use super::archive::ModuleLimits;
 use super::files::{ModuleFile, ModuleFiles, ModuleFilesError};
 use crate::package::h1::{
-    DirectoryHashError, component_bytes, digest_of_file, h1_of_lines, name_below,
+    DirectoryHashError, component_bytes, digest_of_file, digest_of_lines, h1_of_lines, name_below,
 };
+
+/// The names and contents of files.
+type Lines = Vec<(Vec<u8>, Content)>;
 
 /// The content column of a line.
 #[derive(Clone, Copy)]
@@ -54,6 +57,19 @@ impl fmt::Display for Content {
 /// Computes the hashes of the module package in the directory `path`, which may be a link. Blocks,
 /// and reads all files.
 pub fn hash_of_module(path: &Path) -> Result<ModuleHash, DirectoryHashError> {
+    let (visible, all) = lines(path)?;
+    Ok(ModuleHash { visible: h1_of_lines(visible), all: h1_of_lines(all) })
+}
+
+/// The digest in the `h1:` hash of all files. It identifies a package that has neither an archive
+/// nor a commit. Blocks, and reads all files.
+pub fn digest_of_module(path: &Path) -> Result<Sha256Digest, DirectoryHashError> {
+    let (_, all) = lines(path)?;
+    Ok(digest_of_lines(all))
+}
+
+/// The lines of the visible files, and those of all files.
+fn lines(path: &Path) -> Result<(Lines, Lines), DirectoryHashError> {
     let root = real_path(path).map_err(unreadable(path))?;
     let mut buffer = ReadBuffer::new(ReadBuffer::USUAL);
     let (mut visible, mut all) = (Vec::new(), Vec::new());
@@ -70,7 +86,7 @@ pub fn hash_of_module(path: &Path) -> Result<ModuleHash, DirectoryHashError> {
         }
         all.push((name, content));
     }
-    Ok(ModuleHash { visible: h1_of_lines(visible), all: h1_of_lines(all) })
+    Ok((visible, all))
 }
 
 /// Whether any visible file is a link. Packed as a regular file, it would change the hash of the

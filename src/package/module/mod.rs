@@ -18,6 +18,6 @@ pub use archive_error::ModuleArchiveError;
 pub use checksum::{ChecksumSource, ChecksumTextError, ModuleChecksum};
 pub use files::{ModuleFilesError, PlacedSize, are_within, package_size, placeable_size};
 pub use format::{FormatChoice, ModuleFormat};
-pub use hash::{has_links, hash_of_module};
-pub use pack::{ModulePackError, digest_of_packed, pack_module};
+pub use hash::{digest_of_module, has_links, hash_of_module};
+pub use pack::{ModulePackError, pack_module};
 pub use target::ModuleTarget;

@@ -17,12 +17,10 @@ use flate2::Compression;
 use flate2::write::DeflateEncoder;
 use rawzip::time::UtcDateTime;
 use rawzip::{CompressionMethod, ZipArchiveWriter};
-use sha2::{Digest as _, Sha256};
 
 use crate::address::passes_git;
 use crate::disk::{self, DiskError, open_file};
 use crate::failure::{Advice, ExitCode, Failure};
-use crate::hash::Sha256Digest;
 use crate::package::ModuleLimits;
 
 /// The earliest date in zip archives, 1980-01-01. Using it for all files keeps archives
@@ -55,28 +53,6 @@ impl Failure for ModulePackError {
                 ExitCode::Verification.into()
             }
         }
-    }
-}
-
-/// The digest of the archive that [`pack_module`] would create from the files below `dir`. Writes
-/// nothing. Blocks.
-pub fn digest_of_packed(dir: &Path) -> Result<Sha256Digest, ModulePackError> {
-    let mut out = DigestWriter(Sha256::new());
-    pack_module(dir, &mut out, ModuleLimits::default())?;
-    Ok(Sha256Digest(out.0.finalize().into()))
-}
-
-/// Hashes the bytes and discards them.
-struct DigestWriter(Sha256);
-
-impl Write for DigestWriter {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0.update(bytes);
-        Ok(bytes.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
     }
 }
 
@@ -271,10 +247,6 @@ mod tests {
         fs::set_permissions(second.path().join("main.tf"), mode).unwrap();
         let bytes = |dir: &Path| fs::read(packed(dir).0.path()).unwrap();
         assert_eq!(bytes(first.path()), bytes(second.path()));
-        let digest = Sha256Digest::of(&bytes(first.path()));
-        assert_eq!(digest_of_packed(first.path()).unwrap(), digest);
-        let again = unpacked(packed(first.path()).0.path());
-        assert_eq!(digest_of_packed(again.path()).unwrap(), digest);
         fs::write(second.path().join("main.tf"), "# other").unwrap();
         assert_ne!(bytes(first.path()), bytes(second.path()));
     }

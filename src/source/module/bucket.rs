@@ -19,7 +19,7 @@ use crate::disk::{DiskError, RootedPath, on_blocking_pool};
 use crate::failure::{ExitCode, Failure, PlainError};
 use crate::hash::Sha256Digest;
 use crate::http::{Access, Client, SpecifiedBy, place_of};
-use crate::package::{ModuleArchiveError, ModuleLimits, ModuleTarget, digest_of_packed};
+use crate::package::{ModuleArchiveError, ModuleLimits, ModuleTarget, digest_of_module};
 use crate::registry::NamedModule;
 use crate::source::ModuleFetchError;
 
@@ -76,9 +76,8 @@ impl ModuleBucket {
         self.objects.download(to, cap).await.map_err(|error| self.explained(error))
     }
 
-    /// Writes all objects below the directory to the empty directory `dest`. Returns the digest of the
-    /// archive that `mirror` would make of them, so that a changed directory is noticed like a changed
-    /// archive.
+    /// Writes all objects below the directory to the empty directory `dest`. Returns the digest in the
+    /// `h1:` hash of the files, which takes the place of an archive's digest.
     pub(super) async fn get_directory(
         &self,
         dest: &RootedPath,
@@ -102,8 +101,8 @@ impl ModuleBucket {
         files.buffer_unordered(OBJECTS_AT_ONCE).try_collect::<()>().await?;
         target.finish()?;
         let dir = dest.to_path_buf();
-        let digest = on_blocking_pool(move || digest_of_packed(&dir)).await;
-        Ok(digest.map_err(|error| ExitCode::Verification.error(error.to_string()))?)
+        let digest = on_blocking_pool(move || digest_of_module(&dir)).await;
+        Ok(digest.map_err(|error| error.exit_code().error(error.to_string()))?)
     }
 
     async fn fill(
