@@ -8,7 +8,7 @@
 //! | attack | answer |
 //! |---|---|
 //! | a name escapes the root with `..` | [`SafePath`] refuses any `..` component, separated by `/` or `\` |
-//! | an absolute name, a drive letter, a UNC path | [`SafePath`] refuses them on every system |
+//! | an absolute name, a drive letter, a UNC path | [`SafePath`] refuses them, or keeps them below the root if an archive has them |
 //! | a NUL byte truncates the name | [`SafePath`] refuses it |
 //! | an empty name makes the root itself the target | [`SafePath`] refuses it |
 //! | the name of a Windows device or stream | [`SafePath`] refuses it on Windows |
@@ -83,7 +83,7 @@ pub use read_buffer::{AlignedReader, ReadBuffer};
 pub use record_lock::RecordLock;
 pub use resolve::{resolve_links, with_slashes};
 pub use rooted_path::RootedPath;
-pub use safe_path::{SafePath, SafePathError};
+pub use safe_path::{NameProblem, SafePath, SafePathError};
 pub use space::require_space;
 pub use stale::{has_temps_in_use, remove_stale_temps, remove_stale_temps_below};
 pub use stamp::{FileStamp, dirs_below, seal_below, stamps_below, touch, wait_for_clock};

@@ -1,6 +1,7 @@
 //! Detecting changes to a file without reading it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::fs::{self, Metadata, OpenOptions};
 use std::io;
 use std::path::Path;
@@ -83,7 +84,7 @@ pub fn stamps_below(dir: &Path) -> Result<BTreeMap<String, FileStamp>, DiskError
     let mut stamps = BTreeMap::new();
     visit(dir, &mut |name, metadata| {
         if !metadata.is_dir() {
-            stamps.insert(name.to_owned(), FileStamp::of_metadata(metadata)?);
+            stamps.insert(key(name), FileStamp::of_metadata(metadata)?);
         }
         Ok(())
     })?;
@@ -95,7 +96,7 @@ pub fn dirs_below(dir: &Path) -> Result<BTreeSet<String>, DiskError> {
     let mut dirs = BTreeSet::new();
     visit(dir, &mut |name, metadata| {
         if metadata.is_dir() {
-            dirs.insert(name.to_owned());
+            dirs.insert(key(name));
         }
         Ok(())
     })?;
@@ -111,7 +112,12 @@ pub fn wait_for_clock() {
 /// changes a file's stamp.
 pub fn seal_below(dir: &Path) -> Result<BTreeMap<String, FileStamp>, DiskError> {
     let time = SystemTime::now() - BACK;
-    for name in stamps_below(dir)?.keys() {
+    let mut files = Vec::new();
+    visit(dir, &mut |name, metadata| {
+        files.extend(metadata.is_file().then(|| name.to_owned()));
+        Ok(())
+    })?;
+    for name in files {
         set_modified(&dir.join(name), time)?;
     }
     stamps_below(dir)
@@ -136,26 +142,31 @@ fn set_modified(path: &Path, time: SystemTime) -> Result<(), DiskError> {
 /// recursing, so deeply nested untrusted directories cannot exhaust the stack.
 pub(super) fn visit(
     dir: &Path,
-    take: &mut dyn FnMut(&str, &Metadata) -> io::Result<()>,
+    take: &mut dyn FnMut(&Path, &Metadata) -> io::Result<()>,
 ) -> Result<(), DiskError> {
-    let mut open = vec![(dir.to_owned(), String::new())];
+    let mut open = vec![(dir.to_owned(), OsString::new())];
     while let Some((dir, prefix)) = open.pop() {
         let unreadable = || DiskError::on("read the directory", &dir);
         for entry in fs::read_dir(&dir).map_err(unreadable())? {
             let entry = entry.map_err(unreadable())?;
             let path = entry.path();
             let metadata = entry.metadata().map_err(DiskError::on("access", &path))?;
-            let Ok(name) = entry.file_name().into_string() else {
-                return Err(DiskError::on("access", &path)(not_regular()));
-            };
-            let name = format!("{prefix}{name}");
-            take(&name, &metadata).map_err(DiskError::on("access", &path))?;
+            let mut name = prefix.clone();
+            name.push(entry.file_name());
+            take(Path::new(&name), &metadata).map_err(DiskError::on("access", &path))?;
             if metadata.is_dir() {
-                open.push((path, name + "/"));
+                name.push("/");
+                open.push((path, name));
             }
         }
     }
     Ok(())
+}
+
+/// A relative path as text. One that is not UTF-8 is escaped, after a `/` that no other starts with.
+fn key(name: &Path) -> String {
+    let escaped = || format!("/{}", name.as_os_str().as_encoded_bytes().escape_ascii());
+    name.to_str().map_or_else(escaped, str::to_owned)
 }
 
 pub(super) fn not_regular() -> io::Error {

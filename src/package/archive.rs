@@ -2,7 +2,7 @@
 //! reads.
 //!
 //! `h1_of_zip`, `inspect` and `unpack` share this reader, so what is hashed is what is unpacked. It
-//! judges only the archive itself; `layout` decides which names may become paths.
+//! checks the archive itself, and [`SafePath`] checks the names.
 //!
 //! Attacks and answers:
 //! - zip bomb by ratio: the sum of the declared sizes is capped, and no entry may hold more than it
@@ -11,8 +11,6 @@
 //!   overlap;
 //! - zip bomb by count or by names: the number of entries, the length of each name and the sum of
 //!   these lengths are capped before anything is kept;
-//! - a local header whose name differs from the central directory, so that two readers see two
-//!   archives: refused;
 //! - a central directory with more or fewer entries than declared, so that some stay hidden:
 //!   refused;
 //! - content that does not match its CRC-32 or size, encrypted content, rare compression methods:
@@ -28,22 +26,25 @@ use rawzip::{
     ZipArchiveEntryWayfinder, ZipFileHeaderRecord, ZipLocator,
 };
 
-use super::archive_error::{ArchiveError, NameProblem};
+use crate::disk::SafePath;
+
+use super::archive_error::ArchiveError;
 use super::arriving::ArchiveBytes;
+
+const TYPE_MASK: u32 = 0o170_000;
+const DIRECTORY: u32 = 0o040_000;
 
 /// Limits the entries of an archive, and also the files and directories that it creates.
 pub(super) const MAX_ENTRIES: u64 = 100_000;
-const MAX_NAME: usize = 1024;
 const MAX_NAMES: usize = 8 << 20;
 pub(super) const MAX_CONTENT: u64 = 8 << 30;
-/// The maximum size of a local header's name and extra field together.
-const MAX_LOCAL: usize = 2 * 0xffff;
 
 /// An entry of the archive's central directory.
 #[derive(Debug)]
 pub(super) struct Entry {
     /// The raw bytes of the name.
     pub(super) name: Vec<u8>,
+    pub(super) path: SafePath,
     /// Unix mode with file type bits; derived from the DOS attributes if the archive has none.
     pub(super) mode: u32,
     /// The declared size of the content. The walk verifies it.
@@ -57,9 +58,14 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    /// Whether the name marks a directory. Such an entry has no content (facts/providers 4.5).
+    /// Whether the entry unpacks to a directory. All others become regular files, also links.
     pub(super) fn is_directory(&self) -> bool {
-        self.name.ends_with(b"/")
+        !self.has_content() || self.mode & TYPE_MASK == DIRECTORY
+    }
+
+    /// An entry whose name marks a directory has no content (facts/providers 4.5).
+    pub(super) fn has_content(&self) -> bool {
+        !self.name.ends_with(b"/")
     }
 
     /// The name, escaped and shortened for messages.
@@ -67,9 +73,13 @@ impl Entry {
         display_name(&self.name)
     }
 
-    fn read(record: &ZipFileHeaderRecord<'_>) -> Self {
-        Self {
-            name: record.file_path().as_ref().to_vec(),
+    fn read(record: &ZipFileHeaderRecord<'_>) -> Result<Self, ArchiveError> {
+        let name = record.file_path().as_ref().to_vec();
+        let path = SafePath::from_entry(&name)
+            .map_err(|problem| ArchiveError::HostileName { entry: display_name(&name), problem })?;
+        Ok(Self {
+            name,
+            path,
             mode: record.mode().value(),
             size: record.uncompressed_size_hint(),
             crc: record.crc32(),
@@ -78,7 +88,7 @@ impl Entry {
             offset: record.local_header_offset(),
             packed_size: record.compressed_size_hint(),
             place: record.wayfinder(),
-        }
+        })
     }
 }
 
@@ -126,23 +136,12 @@ impl Archive {
         self.entries.iter().map(|entry| entry.size).sum()
     }
 
-    /// Compares the local headers with the central directory, and checks that no two entries share
-    /// bytes.
+    /// Reads the local headers, and checks that no two entries share bytes.
     fn check_headers(&self) -> Result<(), ArchiveError> {
-        let mut local = vec![0; MAX_LOCAL];
         let mut ranges = Vec::with_capacity(self.entries.len());
         for entry in &self.entries {
             let content =
                 self.zip.get_entry(entry.place).map_err(|error| no_zip(&self.path, error))?;
-            let header =
-                content.local_header(&mut local).map_err(|error| no_zip(&self.path, error))?;
-            let name = header.file_path();
-            if name.as_ref() != entry.name {
-                return Err(ArchiveError::NamesDiffer {
-                    entry: entry.display(),
-                    local: display_name(name.as_ref()),
-                });
-            }
             let (_, end) = content.compressed_data_range();
             ranges.push((entry.offset, end, entry));
         }
@@ -185,7 +184,7 @@ fn list(
     let (mut entries, mut names, mut content) = (Vec::new(), 0, 0_u64);
     let mut records = zip.entries(buffer);
     while let Some(record) = records.next_entry().map_err(|error| no_zip(path, error))? {
-        let entry = Entry::read(&record);
+        let entry = Entry::read(&record)?;
         check_entry(&entry)?;
         names += entry.name.len();
         content = content.saturating_add(entry.size);
@@ -204,16 +203,8 @@ fn list(
     if got == declared { Ok(entries) } else { Err(ArchiveError::EntryCount { got, declared }) }
 }
 
-/// Refuses entries that no caller can use. A line feed would forge lines of the `h1` text (facts
-/// 4.5).
+/// Refuses entries that no caller can use.
 fn check_entry(entry: &Entry) -> Result<(), ArchiveError> {
-    let hostile = |problem| Err(ArchiveError::HostileName { entry: entry.display(), problem });
-    if entry.name.len() > MAX_NAME {
-        return hostile(NameProblem::TooLong);
-    }
-    if entry.name.contains(&b'\n') {
-        return hostile(NameProblem::ControlCharacter);
-    }
     if entry.encrypted {
         return Err(ArchiveError::Encrypted { entry: entry.display() });
     }

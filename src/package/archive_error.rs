@@ -3,30 +3,8 @@
 use std::io;
 use std::path::PathBuf;
 
-use crate::disk;
+use crate::disk::{self, NameProblem};
 use crate::failure::{Advice, ExitCode, Failure};
-
-/// What is wrong with the name of an archive entry.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum NameProblem {
-    #[error("is empty")]
-    Empty,
-    #[error("is too long")]
-    TooLong,
-    #[error("is not UTF-8")]
-    NotUtf8,
-    #[error("contains a control character")]
-    ControlCharacter,
-    #[error("contains a backslash")]
-    Backslash,
-    #[error("is absolute")]
-    Absolute,
-    #[error("leads out of its directory")]
-    Traversal,
-    /// Only checked on Windows.
-    #[error("is not allowed on this platform")]
-    NotHere,
-}
 
 /// Why an archive cannot be hashed, inspected or unpacked. Entry names are escaped and shortened.
 #[derive(Debug, thiserror::Error)]
@@ -53,13 +31,6 @@ pub enum ArchiveError {
     TooLarge { limit: u64 },
     #[error("the content of entry `{entry}` overlaps that of another entry")]
     Overlap { entry: String },
-    #[error("the archive has two names for one entry, `{entry}` and `{local}`")]
-    NamesDiffer {
-        /// The name in the central directory.
-        entry: String,
-        /// The name in the local header.
-        local: String,
-    },
     #[error("entry `{entry}` is encrypted")]
     Encrypted { entry: String },
     #[error("entry `{entry}` uses the unsupported compression method {method}")]
@@ -77,13 +48,8 @@ pub enum ArchiveError {
     ChecksumMismatch { entry: String, got: u32, declared: u32 },
     #[error("the name of entry `{entry}` {problem}")]
     HostileName { entry: String, problem: NameProblem },
-    /// Links and devices, for example.
-    #[error("entry `{entry}` is neither a file nor a directory")]
-    SpecialEntry { entry: String },
-    /// Two names that are the same on some file systems, or a file where another entry needs a
-    /// directory.
-    #[error("entries `{entry}` and `{other}` cannot both exist")]
-    Collision { entry: String, other: String },
+    #[error("the archive has `{path}` both as a file and as a directory")]
+    Collision { path: String },
     #[error("the archive has no executable named `terraform-provider-{ty}`")]
     NoExecutable { ty: String },
 }
@@ -102,14 +68,12 @@ impl Failure for ArchiveError {
             | Self::TooMuchText { .. }
             | Self::TooLarge { .. }
             | Self::Overlap { .. }
-            | Self::NamesDiffer { .. }
             | Self::Encrypted { .. }
             | Self::UnsupportedMethod { .. }
             | Self::Damaged { .. }
             | Self::SizeMismatch { .. }
             | Self::ChecksumMismatch { .. }
             | Self::HostileName { .. }
-            | Self::SpecialEntry { .. }
             | Self::Collision { .. }
             | Self::NoExecutable { .. } => ExitCode::Verification
                 .hint("do not use this package: it was published broken or damaged in storage; report it to its source"),

@@ -7,10 +7,10 @@ use flate2::Crc;
 use tempfile::TempDir;
 
 use super::{
-    ArchiveError, Arrival, ArrivedContents, ArrivingArchive, NameProblem, PackageContents,
-    h1_of_directory, h1_of_zip, inspect, unpack,
+    ArchiveError, Arrival, ArrivedContents, ArrivingArchive, PackageContents, h1_of_directory,
+    h1_of_zip, inspect, unpack,
 };
-use crate::disk::RootedPath;
+use crate::disk::{NameProblem, RootedPath};
 use crate::failure::{ExitCode, Failure as _};
 
 const PLUGIN: &str = "terraform-provider-net_v1.0.0";
@@ -251,68 +251,84 @@ fn refuses_names_that_lead_out_of_the_target() {
     );
 }
 
+#[cfg(target_os = "linux")]
 #[test]
-fn refuses_absolute_names_drives_and_backslashes() {
-    for name in ["/etc/passwd", "//server/share", "C:evil", "c:/evil"] {
-        assert_eq!(problem(name), Some(NameProblem::Absolute), "{name}");
-    }
-    for name in ["a\\b", "\\evil", "C:\\evil"] {
-        assert_eq!(problem(name), Some(NameProblem::Backslash), "{name}");
+fn odd_names_are_unpacked_below_the_target() {
+    use std::os::unix::ffi::OsStrExt as _;
+    for name in [&b"/etc/passwd"[..], b"C:/a", b"a\\b", b"\\a", b"Icon\r", b"a\tb", b"caf\xe9"] {
+        let packed = Packed::of(&[plugin(), entry(name, b"x")]);
+        packed.unpack().unwrap();
+        let relative = std::ffi::OsStr::from_bytes(name.strip_prefix(b"/").unwrap_or(name));
+        assert_eq!(fs::read(packed.target().join(relative)).unwrap(), b"x");
     }
 }
 
 #[test]
-fn refuses_names_made_for_a_terminal_and_shows_them_escaped() {
-    for name in ["a\nb", "a\0b", "\x1b[2Jx", "a\tb", "a\rb", "a\u{7f}", "a\u{9b}31m"] {
-        assert_eq!(problem(name), Some(NameProblem::ControlCharacter), "{name:?}");
-    }
-    let refusal = Packed::of(&[plugin(), entry("\x1b[2Jx", b"")]).refusal();
-    assert_eq!(refusal.to_string(), "the name of entry `\\u{1b}[2Jx` contains a control character");
+fn refuses_line_feeds_and_nul_and_shows_them_escaped() {
+    assert_eq!(problem("a\0b"), Some(NameProblem::ControlCharacter));
+    let refusal = Packed::of(&[plugin(), entry("\x1b[2J\nx", b"")]).refusal();
+    let message = "the name of entry `\\u{1b}[2J\\nx` contains a NUL byte or a line feed";
+    assert_eq!(refusal.to_string(), message);
 }
 
 #[test]
-fn refuses_names_that_are_not_utf8_empty_or_endless() {
-    assert_eq!(problem(b"caf\xe9"), Some(NameProblem::NotUtf8));
+fn refuses_names_that_are_empty_or_endless() {
     assert_eq!(problem(""), Some(NameProblem::Empty));
     assert_eq!(problem("."), Some(NameProblem::Empty));
     assert_eq!(problem("n".repeat(1025)), Some(NameProblem::TooLong));
-    assert_eq!(problem("d/".repeat(33) + "x"), Some(NameProblem::TooLong));
+    assert_eq!(problem("d/".repeat(100) + "x"), Some(NameProblem::TooLong));
 }
 
 #[test]
-fn refuses_links_and_devices() {
+fn links_and_devices_become_regular_files() {
     for mode in [0o120_777, 0o010_644, 0o020_644, 0o060_644, 0o140_644] {
-        let refusal =
-            Packed::of(&[plugin(), entry("link", b"/etc").with(|link| link.mode = mode)]).refusal();
-        assert!(matches!(refusal, ArchiveError::SpecialEntry { .. }), "{mode:o}: {refusal}");
+        let packed = Packed::of(&[plugin(), entry("link", b"/etc").with(|link| link.mode = mode)]);
+        packed.unpack().unwrap();
+        let path = packed.target().join("link");
+        assert!(path.symlink_metadata().unwrap().is_file(), "{mode:o}");
+        assert_eq!(fs::read(path).unwrap(), b"/etc");
     }
-    let through = Packed::of(&[
-        plugin(),
-        entry("link/", b"").with(|link| link.mode = 0o120_777),
-        entry("link/passwd", b"x"),
-    ]);
-    assert!(matches!(through.refusal(), ArchiveError::SpecialEntry { .. }));
 }
 
 #[test]
-fn refuses_names_that_are_one_file_on_some_file_systems() {
-    for (one, other) in [
-        ("README", "README"),
-        ("README", "./README"),
-        ("README", "ReadMe"),
-        ("caf\u{e9}", "cafe\u{301}"),
-        ("\u{3c3}", "\u{3c2}"),
-        ("docs/a", "Docs/b"),
-        ("docs", "docs/a"),
-        ("docs/a", "docs"),
-        ("docs/a/b", "DOCS/A"),
-    ] {
-        let refusal = Packed::of(&[plugin(), entry(one, b"1"), entry(other, b"2")]).refusal();
-        assert!(matches!(refusal, ArchiveError::Collision { .. }), "{one} {other}: {refusal}");
-        assert!(refusal.to_string().contains(&format!("`{one}`")), "{refusal}");
+fn directory_is_marked_by_its_name_or_its_mode() {
+    for (name, mode) in [("docs/", 0o120_777), ("docs/", 0o100_644), ("docs", 0o040_755)] {
+        let docs = entry(name, b"/etc").with(|docs| docs.mode = mode);
+        let packed = Packed::of(&[plugin(), docs, entry("docs/a", b"x")]);
+        assert_eq!(packed.unpack().unwrap().file_count, 2);
+        assert!(packed.target().join("docs").symlink_metadata().unwrap().is_dir());
     }
-    let twice = [plugin(), entry("docs/", b""), entry("docs/", b""), entry("docs/a", b"x")];
-    assert!(Packed::of(&twice).unpack().is_ok(), "a directory may be mentioned twice");
+}
+
+#[test]
+fn last_entry_for_a_file_counts() {
+    let alone = Packed::of(&[plugin(), entry("README", b"2")]).unpack().unwrap();
+    let packed = Packed::of(&[
+        entry(PLUGIN, b""),
+        plugin(),
+        entry("README", b"long"),
+        entry("./README", b"2"),
+    ]);
+    assert_eq!(packed.unpack().unwrap().h1_directory, alone.h1_directory);
+}
+
+#[test]
+fn names_that_some_file_systems_merge_are_hashed_as_they_are_stored() {
+    for (one, other) in [("README", "ReadMe"), ("caf\u{e9}", "cafe\u{301}"), ("docs/a", "Docs/b")] {
+        let packed = Packed::of(&[plugin(), entry(one, b"1"), entry(other, b"2")]);
+        let contents = packed.unpack().unwrap();
+        assert_eq!(contents.h1_directory, h1_of_directory(&packed.target()).unwrap());
+        assert_eq!(fs::read(packed.target().join(other)).unwrap(), b"2");
+    }
+}
+
+#[test]
+fn refuses_a_file_or_link_where_another_entry_needs_a_directory() {
+    for names in [["docs", "docs/a"], ["docs/a/b", "docs"], ["docs/", "docs"]] {
+        let [one, other] = names.map(|name| entry(name, b"").with(|it| it.mode = 0o120_777));
+        let refusal = Packed::of(&[plugin(), one, other]).refusal();
+        assert_eq!(refusal.to_string(), "the archive has `docs` both as a file and as a directory");
+    }
 }
 
 #[test]
@@ -326,13 +342,10 @@ fn duplicate_names_are_hashed_twice_with_the_last_content() {
 }
 
 #[test]
-fn refuses_another_name_before_the_content() {
-    let packed = Packed::of(&[
-        plugin(),
-        entry("good", b"x").with(|file| file.local_name = b"evil".to_vec()),
-    ]);
-    assert!(matches!(packed.refusal(), ArchiveError::NamesDiffer { .. }));
-    assert!(matches!(h1_of_zip(&packed.path()), Err(ArchiveError::NamesDiffer { .. })));
+fn name_in_the_local_header_is_ignored() {
+    let named = |local: &str| entry("docs/a", b"x").with(|file| file.local_name = local.into());
+    let unpacked = |local| Packed::of(&[plugin(), named(local)]).unpack().unwrap();
+    assert_eq!(unpacked("..\\evil"), unpacked("docs/a"));
 }
 
 #[test]
@@ -418,11 +431,6 @@ fn refuses_content_that_does_not_fit_its_checksum() {
     assert!(matches!(short, ArchiveError::SizeMismatch { got: 1, declared: 2, .. }));
     let garbage = entry("a", b"\xff\xff\xff\xff").with(|file| file.method = 8);
     assert!(matches!(Packed::of(&[plugin(), garbage]).refusal(), ArchiveError::Damaged { .. }));
-    let directory = entry("docs/", b"x").with(|docs| docs.mode = 0o040_755);
-    assert!(matches!(
-        Packed::of(&[plugin(), directory]).refusal(),
-        ArchiveError::SizeMismatch { .. }
-    ));
 }
 
 #[test]
@@ -519,7 +527,7 @@ fn directory_hash_refuses_more_than_an_archive_may_have() {
             file.set_len((8 << 30) + 1).unwrap();
         },
         |root| {
-            let deep = root.join("d/".repeat(32));
+            let deep = root.join("d/".repeat(100));
             fs::create_dir_all(&deep).unwrap();
             fs::write(deep.join("file"), "").unwrap();
         },

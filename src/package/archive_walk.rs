@@ -21,7 +21,7 @@ const BUFFER: usize = 128 << 10;
 pub(super) trait Place {
     type Writer: Write + Send + 'static;
 
-    /// Opens the destination for the entry with this index, which is not a directory.
+    /// Opens the destination for the entry with this index, which has content.
     fn open(&mut self, index: usize) -> Result<Self::Writer, ArchiveError>;
 
     /// The error for a failed write to that entry's destination.
@@ -60,8 +60,7 @@ impl Archive {
         place: &mut impl Place,
         buffer: &mut ReadBuffer,
     ) -> Result<Sha256Digest, ArchiveError> {
-        if entry.is_directory() {
-            check_size(entry, 0)?;
+        if !entry.has_content() {
             return Ok(Sha256Digest(Sha256::digest([]).into()));
         }
         let writer = place.open(index)?;

@@ -19,14 +19,13 @@ use std::path::{Path, PathBuf};
 
 use sha2::{Digest as _, Sha256};
 
-use crate::disk::{ReadBuffer, open_file, real_path};
+use crate::disk::{ReadBuffer, SafePath, open_file, real_path};
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::hash::{PackageHash, Sha256Digest};
 
 use super::archive::{Archive, Entry, MAX_CONTENT, MAX_ENTRIES};
 use super::archive_error::ArchiveError;
 use super::archive_walk::Nowhere;
-use super::layout::MAX_DEPTH;
 use super::module::ModuleFilesError;
 
 /// Why a directory has no `h1:` hash.
@@ -39,9 +38,10 @@ pub enum DirectoryHashError {
     #[error("`{}` is not a regular file", path.display())]
     NoFile { path: PathBuf },
     #[error(
-        "`{}` exceeds {MAX_ENTRIES} files, {} GiB or {MAX_DEPTH} levels of directories",
+        "`{}` exceeds {MAX_ENTRIES} files, {} GiB or {} levels of directories",
         path.display(),
-        MAX_CONTENT >> 30
+        MAX_CONTENT >> 30,
+        SafePath::MAX_DEPTH
     )]
     TooLarge { path: PathBuf },
     /// A name that the hashed text cannot represent.
@@ -67,7 +67,7 @@ impl Failure for DirectoryHashError {
 /// Computes the `h1:` hash of an archive (facts 4.5).
 ///
 /// Every entry of the central directory counts under its raw name. A duplicate name is listed
-/// twice, both times with the content of the last entry. The archive need not be fit for unpacking.
+/// twice, both times with the content of the last entry.
 pub fn h1_of_zip(path: &Path) -> Result<PackageHash, ArchiveError> {
     let archive = Archive::open(path)?;
     let digests = archive.walk(&mut Nowhere)?;
@@ -139,7 +139,7 @@ fn files_below(root: &Path) -> Result<Vec<PathBuf>, DirectoryHashError> {
                 bytes = bytes.saturating_add(size);
                 files.push(path);
             }
-            if entries > MAX_ENTRIES || bytes > MAX_CONTENT || depth > MAX_DEPTH {
+            if entries > MAX_ENTRIES || bytes > MAX_CONTENT || depth > SafePath::MAX_DEPTH {
                 let path = root.to_owned();
                 return Err(DirectoryHashError::TooLarge { path });
             }

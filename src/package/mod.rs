@@ -34,7 +34,7 @@ mod signature_facts;
 mod unpack;
 mod verified;
 
-pub use archive_error::{ArchiveError, NameProblem};
+pub use archive_error::ArchiveError;
 pub use arriving::{Arrival, ArrivedContents, ArrivingArchive};
 pub use authenticate::{Expectation, Mismatch, RegistryExpectation, Reported, authenticate};
 pub use certificate::Unfit;

@@ -2,11 +2,11 @@
 //! content only once.
 //!
 //! For attacks and answers see `archive` and `layout`. In addition, nothing is written until every
-//! name in the archive is known to be safe. Files are created new, never opened, so that existing
-//! files are neither followed nor overwritten.
+//! name in the archive is known to be safe. The directory starts empty and gets no links, so
+//! nothing outside it can be written (promise 2).
 
 use std::fs::{self, File};
-use std::io;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use crate::disk::{create_new_file, require_space};
@@ -15,7 +15,7 @@ use crate::hash::{PackageHash, Sha256Digest};
 use super::archive::Archive;
 use super::archive_error::ArchiveError;
 use super::archive_walk::{Nowhere, Place};
-use super::h1::h1_of_entries;
+use super::h1::{h1_of_directory, h1_of_entries};
 use super::layout::{Item, Kind, Layout};
 
 /// What one pass over a package reveals.
@@ -67,10 +67,18 @@ pub(super) fn unpack_archive(
     }
     let mut target = Target { dest, items: &layout.items };
     let digests = archive.walk(&mut target)?;
-    Ok(contents(archive, &layout, &digests))
+    let mut contents = contents(archive, &layout, &digests);
+    if layout.has_similar_names {
+        // The file system may have merged them. The tools lock what is on the disk.
+        contents.h1_directory = h1_of_directory(dest).map_err(|error| ArchiveError::Read {
+            path: dest.to_owned(),
+            source: io::Error::other(error),
+        })?;
+    }
+    Ok(contents)
 }
 
-fn contents(archive: &Archive, layout: &Layout, digests: &[Sha256Digest]) -> PackageContents {
+fn contents(archive: &Archive, layout: &Layout<'_>, digests: &[Sha256Digest]) -> PackageContents {
     PackageContents {
         h1_zip: h1_of_entries(archive.entries(), digests),
         h1_directory: layout.h1(digests),
@@ -97,11 +105,11 @@ fn make_room(dest: &Path, bytes: u64) -> Result<(), ArchiveError> {
 }
 
 /// Creates the directory for an item: the item itself or its parent.
-fn make_directories(dest: &Path, item: &Item) -> Result<(), ArchiveError> {
-    let path = dest.join(&item.path);
+fn make_directories(dest: &Path, item: &Item<'_>) -> Result<(), ArchiveError> {
+    let path = item.path.under(dest);
     let directory = match item.kind {
         Kind::Directory => path.as_path(),
-        Kind::File | Kind::Executable => path.parent().unwrap_or(dest),
+        Kind::File | Kind::Executable | Kind::Replaced => path.parent().unwrap_or(dest),
     };
     fs::create_dir_all(directory)
         .map_err(|source| ArchiveError::Write { path: directory.to_owned(), source })
@@ -110,16 +118,23 @@ fn make_directories(dest: &Path, item: &Item) -> Result<(), ArchiveError> {
 /// The new directory that contents are written to.
 struct Target<'a> {
     dest: &'a Path,
-    items: &'a [Item],
+    items: &'a [Item<'a>],
 }
 
 impl Place for Target<'_> {
-    type Writer = File;
+    type Writer = Box<dyn Write + Send>;
 
-    fn open(&mut self, index: usize) -> Result<File, ArchiveError> {
-        let is_executable = self.items[index].kind == Kind::Executable;
-        create_new_file(&self.path(index), is_executable)
-            .map_err(|source| self.failed(index, source))
+    fn open(&mut self, index: usize) -> Result<Self::Writer, ArchiveError> {
+        let (item, path) = (&self.items[index], self.path(index));
+        if !item.is_file() {
+            return Ok(Box::new(io::sink()));
+        }
+        let file = match create_new_file(&path, item.kind == Kind::Executable) {
+            // The file system takes the name for that of an earlier entry.
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => File::create(&path),
+            created => created,
+        };
+        Ok(Box::new(file.map_err(|source| self.failed(index, source))?))
     }
 
     fn failed(&self, index: usize, source: io::Error) -> ArchiveError {
@@ -129,6 +144,6 @@ impl Place for Target<'_> {
 
 impl Target<'_> {
     fn path(&self, index: usize) -> PathBuf {
-        self.dest.join(&self.items[index].path)
+        self.items[index].path.under(self.dest)
     }
 }

@@ -126,6 +126,25 @@ fn symlink_in_an_archive_becomes_no_link() {
     assert_eq!(linked, None, "{outcome}");
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn odd_entries_are_installed_kept_and_verified() {
+    let mut members = release("net", "1.0.0", "5", 64);
+    let names = ["./LICENSE.txt", "license.txt", "docs\\a.md", "Icon\r", "caf@@@@"];
+    members.extend(names.map(|name| member(name, 0o644, b"x")));
+    // The zip writer only takes UTF-8.
+    let mut archive = zip(&members).to_vec();
+    while let Some(at) = archive.windows(4).position(|part| part == b"@@@@") {
+        archive[at] = 0xe9;
+    }
+    let scene = serving(archive);
+    scene.root([("acme/net", "")]);
+    scene.install([]).expect_code(0);
+    scene.run(["verify", "--platform", LINUX]).expect_code(0);
+    let again = scene.install([]).expect_code(0);
+    assert!(again.stdout.contains("kept 1 package"), "{again}");
+}
+
 #[test]
 fn no_browser_takes_a_signed_document_of_a_mirror_for_a_page() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");

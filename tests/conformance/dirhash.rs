@@ -1,14 +1,10 @@
 //! `dirhash.json`: the `h1:` hash of archives, of what they unpack to, and of directories.
-//!
-//! Some archives that the tools unpack are refused here, each for the reason that [`refused`]
-//! names: their names do something else on another platform, or to a terminal, or depend on the
-//! order in which files are written.
 
 use std::fs;
 use std::path::Path;
 
 use provender::hash::{HashScheme, PackageHash, Sha256Digest};
-use provender::package::{ArchiveError, NameProblem, h1_of_directory, h1_of_zip, inspect, unpack};
+use provender::package::{ArchiveError, h1_of_directory, h1_of_zip, inspect, unpack};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
@@ -29,28 +25,6 @@ fn package_hashes_are_as_the_tools_compute_them() {
     report.finish();
 }
 
-/// Cases that the tools unpack and that are refused here for the names of their entries.
-fn refused(name: &str) -> Option<NameProblem> {
-    match name {
-        // The tools write it below the target as if it were relative.
-        "absolute-name" => Some(NameProblem::Absolute),
-        // A file on Unix, a directory on Windows.
-        "backslash-name" => Some(NameProblem::Backslash),
-        // A tab in a name forges columns of a listing.
-        "space-and-tab-name" => Some(NameProblem::ControlCharacter),
-        // Cannot be written on macOS, and is another name on Windows.
-        "latin1-name" => Some(NameProblem::NotUtf8),
-        _ => None,
-    }
-}
-
-/// Cases that the tools unpack and that are refused here because two entries exclude each other:
-/// the later `README.md` would overwrite the earlier; `a` and `A` are one file on macOS and
-/// Windows.
-fn collides(name: &str) -> bool {
-    matches!(name, "duplicate-names" | "byte-order-sort")
-}
-
 fn zip(case: &Value) -> Result<(), String> {
     let path = vectors::path(text(case, "file"));
     let digest = Sha256Digest(Sha256::digest(fs::read(&path).unwrap()).into());
@@ -68,19 +42,13 @@ fn zip(case: &Value) -> Result<(), String> {
         same(&fs::read_dir(directory.path()).unwrap().count(), &0)
             .map_err(|_| "left files behind".to_owned())?;
     }
-    let name = text(case, "name");
-    match (unpacked, refused(name)) {
-        (Err(ArchiveError::HostileName { problem, .. }), Some(expected)) => {
-            same(&problem, &expected)
-        }
-        (Err(ArchiveError::Collision { .. }), None) if collides(name) => Ok(()),
-        (Ok(contents), None) if !collides(name) => {
+    match unpacked {
+        Ok(contents) => {
             same(&contents.h1_zip.as_str(), &text(case, "h1_of_zip"))?;
             same(&h1_of_directory(directory.path()).unwrap(), &contents.h1_directory)?;
             hash_is(Ok::<_, ArchiveError>(contents.h1_directory), &case["h1_after_unpack"])
         }
-        (Err(_), None) if case["h1_after_unpack"].is_null() => Ok(()),
-        (got, expected) => Err(format!("got {got:?}, expected {expected:?}")),
+        Err(error) => hash_is(Err(error), &case["h1_after_unpack"]),
     }
 }
 

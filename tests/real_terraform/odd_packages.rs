@@ -12,9 +12,7 @@ use crate::support::{TestRegistry, TestServer, tree};
 
 use super::scene::{HOST, Scene, current, provider};
 
-/// An archive with entries for directories, an empty directory, hidden and oddly named files.
-///
-/// No links: those are refused here, where `terraform` writes files that hold their targets.
+/// An archive with entries for directories, an empty directory, a link, hidden and oddly named files.
 fn odd_archive() -> Vec<u8> {
     let mut writer = ZipWriter::new(Cursor::new(Vec::new()));
     let mode = |mode| SimpleFileOptions::default().unix_permissions(mode);
@@ -31,11 +29,14 @@ fn odd_archive() -> Vec<u8> {
         ("naïve \u{1f600}.txt", 0o640),
         ("a/deep/tree/without/entries.txt", 0o644),
         ("helper.sh", 0o775),
+        ("docs\\windows.md", 0o644),
+        ("Icon\r", 0o644),
     ];
     for (name, bits) in files {
         writer.start_file(name, mode(bits)).expect(wrote);
         writer.write_all(name.as_bytes()).expect(wrote);
     }
+    writer.add_symlink("link", "helper.sh", mode(0o777)).expect(wrote);
     writer.finish().expect(wrote).into_inner()
 }
 

@@ -12,8 +12,8 @@
 //!   `terraform` and `tofu`. Other spellings that file systems accept are refused, since the tools may read such files.
 //! - *World-writable modes, modes that lock the owner out, and set-user-id bits*: unlike in
 //!   `terraform` and `tofu`, only the executable bit of files is taken from the archive.
-//! - *A device, pipe or sparse file*: refused.
-//! - *Names with control characters, or longer than any path*: refused.
+//! - *A device, pipe or sparse file in a tar archive*: refused.
+//! - *Other unsafe names*: see [`SafePath`].
 //! - *Headers that two readers interpret differently*, to hide a file from a check (two names or sizes for
 //!   one entry, a directory or link with contents, a file that looks like a directory): refused.
 //!
@@ -27,6 +27,7 @@ use super::archive_error::ModuleArchiveError;
 use super::format::ModuleFormat;
 use super::target::ModuleTarget;
 use super::{tar, zip};
+use crate::disk::SafePath;
 use crate::package::archive_error::ArchiveError;
 
 /// Held while an xz stream is read, since each may need so much memory.
@@ -43,7 +44,7 @@ pub struct ModuleLimits {
 
 impl ModuleLimits {
     /// The maximum number of components in a path.
-    pub const DEPTH: usize = 100;
+    pub const DEPTH: usize = SafePath::MAX_DEPTH;
 }
 
 impl Default for ModuleLimits {

@@ -25,7 +25,7 @@ pub enum ModuleArchiveError {
     Name {
         entry: String,
         /// Completes the sentence "the name of entry `x` …".
-        problem: &'static str,
+        problem: String,
     },
     #[error("entry `{entry}` is not a file, directory or link")]
     Special { entry: String },

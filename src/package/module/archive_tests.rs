@@ -173,10 +173,18 @@ fn refuses_a_name_that_is_a_file_and_a_directory() {
 }
 
 #[test]
-fn refuses_names_of_control_characters_and_no_names() {
-    for name in ["a\nb", "a\u{1b}[2J", ".", "/."] {
+fn refuses_names_with_line_feeds_and_no_names() {
+    for name in ["a\nb", ".", "/."] {
         let entry = (name, tar::EntryType::Continuous, 0o644, &b"x"[..]);
         assert!(matches!(tar_gz(&[entry]), Err(ModuleArchiveError::Name { .. })), "{name:?}");
+    }
+}
+
+#[test]
+fn odd_names_are_unpacked_as_they_are() {
+    for name in ["Icon\r", "docs\\a.md", "aux.md"] {
+        let dir = tar_gz(&[(name, tar::EntryType::Regular, 0o644, b"x")]).unwrap();
+        assert!(dir.path().join(name).is_file(), "{name:?}");
     }
 }
 

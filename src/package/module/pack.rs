@@ -6,7 +6,7 @@
 //!   others are left out and reported.
 //! - *Links that form circles or expand without end*: a directory is not entered from within
 //!   itself, and entries and bytes are limited.
-//! - *Names that an archive cannot hold* (not UTF-8, control characters, backslashes): refused.
+//! - *Names that would not come back from the archive* (not UTF-8, backslashes, line feeds): refused.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -19,7 +19,7 @@ use rawzip::time::UtcDateTime;
 use rawzip::{CompressionMethod, ZipArchiveWriter};
 
 use crate::address::passes_git;
-use crate::disk::{self, DiskError, open_file};
+use crate::disk::{self, DiskError, SafePath, open_file};
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::package::ModuleLimits;
 
@@ -188,7 +188,8 @@ fn resolved(dir: &Path) -> Result<PathBuf, DiskError> {
 
 fn archivable(name: &str, path: &Path) -> Result<String, ModulePackError> {
     let is_plain = path.file_name().and_then(|name| name.to_str()) == Some(name);
-    if !is_plain || name.contains('\\') || name.chars().any(char::is_control) {
+    // The zip writer takes only UTF-8, and turns backslashes into slashes.
+    if !is_plain || name.contains('\\') || SafePath::from_entry(name.as_bytes()).is_err() {
         return Err(ModulePackError::Name(name.escape_debug().to_string()));
     }
     Ok(name.to_owned())

@@ -1,5 +1,6 @@
 //! The new directory that the files of a module package are written to. For attacks see `module_archive`.
 
+use std::fmt::Display;
 use std::fs::{self, File};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
@@ -8,11 +9,9 @@ use super::archive::ModuleLimits;
 use super::archive_error::ModuleArchiveError;
 use super::files::OF_GIT;
 use crate::address::passes_git;
-use crate::disk::create_new_file;
+use crate::disk::{NameProblem, SafePath, create_new_file};
 use crate::package::archive::display_name;
 
-/// In bytes.
-const LONGEST_NAME: usize = 1024;
 const ANY_EXECUTE: u32 = 0o111;
 
 /// Writes files and directories, and counts them against the limits.
@@ -106,7 +105,7 @@ impl<'d> ModuleTarget<'d> {
             return Ok(None);
         };
         if path == self.dest {
-            return Err(bad_name(name, "is not a file name"));
+            return Err(bad_name(name, NameProblem::Empty));
         }
         self.make_directories(name, path.parent().unwrap_or(self.dest))?;
         if path.symlink_metadata().is_ok_and(|it| it.is_file()) {
@@ -137,40 +136,21 @@ impl<'d> ModuleTarget<'d> {
 
     /// The destination of an entry: the target itself for `./`, and `None` for git's own files.
     fn path(&self, name: &[u8]) -> Result<Option<PathBuf>, ModuleArchiveError> {
-        let text = std::str::from_utf8(name).map_err(|_| bad_name(name, "is not UTF-8"))?;
-        if text.len() > LONGEST_NAME {
-            return Err(bad_name(name, "is too long"));
-        }
-        if text.chars().any(char::is_control) {
-            return Err(bad_name(name, "contains a control character"));
-        }
-        if text.split(['/', '\\']).any(|part| part == "..") {
-            return Err(bad_name(name, "leads out of its directory"));
-        }
-        if cfg!(windows) && text.contains(['\\', ':']) {
-            return Err(bad_name(name, "is not allowed on this platform"));
-        }
+        let path = SafePath::from_entry(name).map_err(|problem| bad_name(name, problem))?;
+        let text = String::from_utf8_lossy(path.as_bytes());
         if text.split('/').any(|part| part == OF_GIT) {
             return Ok(None);
         }
         // It cannot be left out, because the tools may read it: `git~1:main.tf`.
-        if passes_git(text) {
+        if passes_git(&text) {
             return Err(bad_name(name, "is another name for `.git` on some systems"));
         }
-        let parts = text.split('/');
-        let parts: Vec<&str> = parts.filter(|part| !matches!(*part, "" | ".")).collect();
-        if parts.len() > ModuleLimits::DEPTH {
-            return Err(bad_name(name, "has too many parent directories"));
-        }
-        let mut path = self.dest.to_owned();
-        path.extend(parts);
-        Ok(Some(path))
+        Ok(Some(path.under(self.dest)))
     }
 }
 
-pub(super) fn bad_name(name: &[u8], problem: &'static str) -> ModuleArchiveError {
-    let entry = display_name(name);
-    ModuleArchiveError::Name { entry, problem }
+pub(super) fn bad_name(name: &[u8], problem: impl Display) -> ModuleArchiveError {
+    ModuleArchiveError::Name { entry: display_name(name), problem: problem.to_string() }
 }
 
 /// Only this process writes here, so anything in the way comes from the archive itself.

@@ -11,12 +11,6 @@ use crate::package::archive::Archive;
 use crate::package::archive_error::ArchiveError;
 use crate::package::archive_walk::Place;
 
-const TYPE_MASK: u32 = 0o170_000;
-const REGULAR: u32 = 0o100_000;
-const LINK: u32 = 0o120_000;
-/// The mode of a file written instead of a link (facts/modules 4.2).
-const LINK_MODE: u32 = 0o777;
-
 pub(super) fn unpack(path: &Path, target: &mut ModuleTarget<'_>) -> Result<(), ModuleArchiveError> {
     let archive = Archive::open(path)?;
     // The walk verifies that the archive has exactly the declared size.
@@ -28,16 +22,9 @@ pub(super) fn unpack(path: &Path, target: &mut ModuleTarget<'_>) -> Result<(), M
             target.directory(&entry.name)?;
             None
         } else {
-            let mode = match entry.mode & TYPE_MASK {
-                REGULAR | 0 => entry.mode,
-                LINK => LINK_MODE,
-                _ => {
-                    return Err(ModuleArchiveError::Special { entry: entry.display() });
-                }
-            };
             // Created now and opened again later, since a hundred thousand files cannot be open at
             // once.
-            target.open(&entry.name, mode)?.map(|(path, _)| path)
+            target.open(&entry.name, entry.mode)?.map(|(path, _)| path)
         });
     }
     let mut place = Opened { paths: &opened };
