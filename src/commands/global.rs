@@ -89,9 +89,9 @@ pub struct GlobalArgs {
 
     /// Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)
     ///
-    /// The signed SHA256SUMS document lists archives by name. By default, a package must be listed
-    /// as `terraform-provider-TYPE_VERSION_OS_ARCH.zip`, so that a registry cannot pass off an old
-    /// release as a new version. A few publishers use other names.
+    /// The signed SHA256SUMS document lists archives by name. By default, a name must show the type,
+    /// version and platform of the package, so that a registry cannot pass off an old release as a
+    /// new version.
     #[arg(long, global = true)]
     pub trust_filenames: bool,
 

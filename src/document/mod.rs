@@ -9,6 +9,7 @@
 pub const MAX_HCL_BYTES: u64 = 2 << 20;
 
 mod age;
+mod archive_name;
 mod credentials_file;
 mod deep_stack;
 mod docker_config;

@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::archive_name::is_name_of;
 use crate::address::{Platform, ProviderAddr};
 use crate::version::Version;
 
@@ -21,28 +22,23 @@ impl PackageId {
         format!("terraform-provider-{ty}_{version}_{}.zip", self.platform)
     }
 
-    /// Whether a file name stands for exactly this package:
-    /// `terraform-provider-TYPE_[v]VERSION_OS_ARCH.zip`, with the version in any spelling.
+    /// Whether a file name has the type, version and platform of this package, in any usual spelling.
     pub fn is_named(&self, filename: &str) -> bool {
-        named_package(filename).is_some_and(|(ty, version, platform)| {
-            ty.eq_ignore_ascii_case(self.addr.ty())
-                && version == self.version
-                && platform == self.platform.to_string()
-        })
+        is_name_of(self, filename)
     }
 
     /// Whether a file name stands for another package, so that it never means this one.
     pub fn is_other(&self, filename: &str) -> bool {
-        named_package(filename).is_some() && !self.is_named(filename)
+        is_canonical(filename) && !self.is_named(filename)
     }
 }
 
-/// The type, version and platform in the name of an archive.
-fn named_package(filename: &str) -> Option<(&str, Version, &str)> {
-    let (ty, rest) = filename.strip_prefix("terraform-provider-")?.split_once('_')?;
-    let (version, platform) = rest.strip_suffix(".zip")?.split_once('_')?;
-    let version = version.strip_prefix('v').unwrap_or(version);
-    Some((ty, version.parse().ok()?, platform))
+/// Whether a name has the form `terraform-provider-TYPE_[v]VERSION_PLATFORM.zip`.
+fn is_canonical(filename: &str) -> bool {
+    let rest = filename.strip_prefix("terraform-provider-").and_then(|it| it.strip_suffix(".zip"));
+    let parts: Vec<&str> = rest.unwrap_or_default().splitn(3, '_').collect();
+    let [_, version, _] = parts[..] else { return false };
+    version.strip_prefix('v').unwrap_or(version).parse::<Version>().is_ok()
 }
 
 /// The version and platform that `terraform` and `tofu` read from the name of an archive in a mirror. They
@@ -90,36 +86,6 @@ pub enum Verdict {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn file_name_means_one_package_alone() {
-        let id = PackageId {
-            addr: ProviderAddr::parse_canonical("example.com/acme/net").unwrap(),
-            version: "1.2.0".parse().unwrap(),
-            platform: "linux_amd64".parse().unwrap(),
-        };
-        let named = |name: &str| id.is_named(&format!("terraform-provider-{name}"));
-        for own in
-            ["net_1.2.0_linux_amd64.zip", "net_v1.2.0_linux_amd64.zip", "Net_1.2_linux_amd64.zip"]
-        {
-            assert!(named(own), "{own}");
-        }
-        for other in [
-            "dns_1.2.0_linux_amd64.zip",
-            "net_1.2.1_linux_amd64.zip",
-            "net_1.2.0-rc1_linux_amd64.zip",
-            "net_1.2.0+b_linux_amd64.zip",
-            "net_1.2.0_linux_arm64.zip",
-            "net_1.2.0_linux_amd64.zip.sig",
-            "net_1.2.0_linux_amd64",
-            "net_1.2.0",
-            "",
-        ] {
-            assert!(!named(other), "{other}");
-        }
-        assert!(id.is_named(&id.archive_name()));
-        assert!(!id.is_named("net_1.2.0_linux_amd64.zip"));
-    }
 
     #[test]
     fn name_of_an_archive_is_read_as_the_tools_read_it() {

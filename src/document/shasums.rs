@@ -6,9 +6,9 @@
 //! - *Two lines for one file*, one of them wrong: the first line counts, as in the tools, so both
 //!   get the same result.
 //! - *The line of another version, platform or product in place of the package's*, selected by the
-//!   registry's file name: the name must match the package.
-//! - *A name that only looks like the right one* (`*name`, `./name`, other case): names are
-//!   compared byte by byte and never used as paths.
+//!   registry's file name: the name must match the package (promise 3).
+//! - *A name that only looks like the right one* (`*name`, `./name`, other case): the registry's
+//!   name selects a line byte by byte, as in the tools, and is never used as a path.
 //! - *Malformed lines among valid ones*, to add hashes: the list as a whole then gives no hashes.
 //! - *A blank line*, which crashes the tools: skipped.
 //! - *A line over 64 KiB*, at which the tools silently stop reading: treated as malformed.
@@ -122,11 +122,13 @@ impl Shasums {
         self.digest_of(filename)
     }
 
-    /// The digest of the first file whose name matches the package.
+    /// The digest of the file with the canonical name, or else of the first whose name matches the
+    /// package.
     pub fn digest_of_package(&self, id: &PackageId) -> Option<Sha256Digest> {
         let is_wanted = |name: &[u8]| str::from_utf8(name).is_ok_and(|name| id.is_named(name));
         let lines = self.files.iter().filter(|(name, _)| is_wanted(name)).map(|(_, line)| line);
-        lines.min_by_key(|line| line.number)?.digest.as_ref().ok().copied()
+        let canonical = self.files.get(id.archive_name().as_bytes());
+        canonical.or_else(|| lines.min_by_key(|line| line.number))?.digest.as_ref().ok().copied()
     }
 
     /// The digest of `filename`, from the first line with exactly this name.

@@ -38,11 +38,17 @@ fn signed_release_of_another_version_or_product_is_refused() {
 }
 
 #[test]
-fn other_name_of_an_archive_can_be_allowed() {
-    let mut scene = replayed("net_2.0.00");
+fn other_spelling_of_the_name_needs_no_option() {
+    let scene = replayed("NET-v2.0.0");
     scene.root([("acme/net", "")]);
     scene.install([]).expect_code(0);
-    scene = replayed("net-2.0.0");
+    scene.mirror([NET]).expect_code(0);
+    scene.run(["verify", "--mirror", "mirror", "--require-signature"]).expect_code(0);
+}
+
+#[test]
+fn other_name_of_an_archive_can_be_allowed() {
+    let mut scene = replayed("net_latest");
     scene.root([("acme/net", "")]);
     scene.install([]).expect_code(10);
     scene.cx.env("PROVENDER_TRUST_FILENAMES", "false");

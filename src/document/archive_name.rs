@@ -1,0 +1,216 @@
+//! Whether the name of an archive in a signed document stands for a package.
+//!
+//! A signature covers only names and digests. So the name has to show the type, the version and the
+//! platform, or a registry could pass off an old release as a new one (promise 3). Any usual
+//! spelling counts:
+//!
+//! ```text
+//! [DIRECTORY/][PREFIX-]TYPE-VERSION-PLATFORM[-SUFFIX].zip
+//! [DIRECTORY/][PREFIX-]TYPE-PLATFORM-VERSION.zip
+//! ```
+//!
+//! Case is ignored, and `-`, `_` and `.` all separate words.
+
+use super::PackageId;
+use crate::address::Platform;
+use crate::version::Version;
+
+const SEPARATORS: [char; 3] = ['-', '_', '.'];
+
+/// Other names for the operating systems and architectures of Go.
+const ALIASES: [(&str, &[&str]); 6] = [
+    ("darwin", &["macos", "macosx", "mac", "osx"]),
+    ("windows", &["win"]),
+    ("amd64", &["x86_64", "x64", "64bit"]),
+    ("386", &["i386", "i686", "x86", "32bit"]),
+    ("arm64", &["aarch64", "arm_64", "arm64v8", "armv8"]),
+    ("arm", &["arm32", "armhf", "armv5", "armv6", "armv6l", "armv7", "armv7l"]),
+];
+
+/// Words that may precede the type, besides those of the namespace.
+const TOOLS: [&str; 4] = ["terraform", "opentofu", "tofu", "tf"];
+/// Words that may follow the version without being part of it.
+const AFTER_VERSION: [&str; 4] = ["x4", "x5", "x6", "bin"];
+/// Words that mark a prerelease, even after the platform.
+const PRERELEASES: [&str; 8] =
+    ["alpha", "beta", "dev", "nightly", "pre", "preview", "rc", "snapshot"];
+
+pub(super) fn is_name_of(id: &PackageId, filename: &str) -> bool {
+    // `sha256sum` writes `*` before the names of binary files.
+    let name = filename.rsplit(['/', '\\', '*']).next().unwrap_or_default().to_lowercase();
+    // No file system has longer names.
+    let Some(name) = name.strip_suffix(".zip").filter(|_| name.len() <= 255) else {
+        return false;
+    };
+    let platforms = spellings(&id.platform);
+    let has_version_and_platform = |rest: &str| {
+        let mut found = platforms.iter().flat_map(|platform| around(rest, platform));
+        found.any(|(before, after)| match before {
+            "" => is_version(after, &id.version),
+            _ => is_version(before, &id.version) && is_suffix(after),
+        })
+    };
+    around(name, id.addr.ty()).into_iter().any(|(prefix, rest)| {
+        is_prefix(prefix, id.addr.namespace()) && has_version_and_platform(rest)
+    })
+}
+
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(SEPARATORS).filter(|word| !word.is_empty())
+}
+
+/// The texts before and after each occurrence of the whole words of `part`.
+fn around<'t>(text: &'t str, part: &str) -> Vec<(&'t str, &'t str)> {
+    let [padded, part] = [text, part].map(|it| format!("_{}_", it.replace(SEPARATORS, "_")));
+    let starts = padded.match_indices('_').map(|(start, _)| start);
+    let starts = starts.filter(|start| padded[*start..].starts_with(&part));
+    let trimmed = |text: &'t str| text.trim_matches(SEPARATORS);
+    starts
+        .map(|start| (trimmed(&text[..start]), trimmed(&text[start + part.len() - 2..])))
+        .collect()
+}
+
+/// Whether the words before the type are not the start of another type.
+fn is_prefix(prefix: &str, namespace: &str) -> bool {
+    let is_known = |word| TOOLS.contains(&word) || words(namespace).any(|own| own == word);
+    match around(prefix, "provider").first() {
+        Some((_, after)) => after.is_empty(),
+        None => words(prefix).all(is_known),
+    }
+}
+
+fn is_version(text: &str, version: &Version) -> bool {
+    let version = version.to_string().to_lowercase();
+    let is_equal = |text: &str| match text.parse::<Version>() {
+        Ok(named) => named.to_string() == version,
+        Err(_) => words(text).eq(words(&version)),
+    };
+    let text = text.strip_prefix('v').unwrap_or(text);
+    let shortened = text.rsplit_once(SEPARATORS).filter(|(_, last)| AFTER_VERSION.contains(last));
+    is_equal(text) || shortened.is_some_and(|(text, _)| is_equal(text))
+}
+
+/// Whether the words after the platform change neither the architecture nor the version.
+fn is_suffix(suffix: &str) -> bool {
+    let is_digit = |c: char| c.is_ascii_digit();
+    let is_prerelease = |word: &str| PRERELEASES.contains(&word.trim_end_matches(is_digit));
+    let is_version = suffix.matches('.').count() >= 2 && suffix.contains(is_digit);
+    words(suffix).next() != Some("64") && !is_version && !words(suffix).any(is_prerelease)
+}
+
+/// `OS_ARCH` and `ARCH_OS` with all aliases, and the target triples of compilers.
+fn spellings(platform: &Platform) -> Vec<String> {
+    let mut architectures = names(platform.arch());
+    if platform.os() == "darwin" {
+        architectures.extend(["all", "universal"]);
+    }
+    let mut spellings = Vec::new();
+    for os in names(platform.os()) {
+        for arch in &architectures {
+            spellings.push(format!("{os}_{arch}"));
+            let vendors = ["", "apple_", "pc_", "unknown_"];
+            spellings.extend(vendors.map(|vendor| format!("{arch}_{vendor}{os}")));
+        }
+    }
+    spellings
+}
+
+/// The name of an operating system or architecture, and its aliases.
+fn names(name: &str) -> Vec<&str> {
+    let aliases = ALIASES.iter().filter(|(own, _)| *own == name).flat_map(|(_, aliases)| *aliases);
+    aliases.copied().chain([name]).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::address::ProviderAddr;
+
+    /// `package` is `TYPE VERSION PLATFORM`.
+    fn is_named(package: &str, filename: &str) -> bool {
+        let parts: Vec<&str> = package.split(' ').collect();
+        let id = PackageId {
+            addr: ProviderAddr::parse_canonical(&format!("example.com/acme/{}", parts[0])).unwrap(),
+            version: parts[1].parse().unwrap(),
+            platform: parts[2].parse().unwrap(),
+        };
+        assert!(is_name_of(&id, &id.archive_name()), "{package}");
+        is_name_of(&id, filename)
+    }
+
+    #[test]
+    fn any_usual_spelling_names_the_package() {
+        for name in [
+            "terraform-provider-net_v1.2.0_linux_amd64.zip",
+            "terraform-provider-net_1.2_linux_amd64.zip",
+            "terraform-provider-net-v1.2.0-linux-amd64-bin.zip",
+            "terraform_provider_net.1.2.0.linux.x64.zip",
+            "Terraform-Provider-Net_V1.2.0_Linux_x86_64.ZIP",
+            "terraform-provider-net_v1.2.0_x5_linux_amd64.zip",
+            "terraform-provider-net_1.2.0_linux_amd64_v1.zip",
+            "terraform-provider-net_1_2_0_linux_amd64.zip",
+            "terraform-provider-net_linux_amd64_1.2.0.zip",
+            "terraform-provider-net-1.2.0-x86_64-unknown-linux-gnu.zip",
+            "company-opentofu-provider-net_1.2.0_linux_amd64.zip",
+            "./dist/terraform-provider-net_1.2.0_linux_amd64.zip",
+            "*net_1.2.0_linux_amd64.zip",
+            "acme-net-1.2.0-linux-amd64.zip",
+        ] {
+            assert!(is_named("net 1.2.0 linux_amd64", name), "{name}");
+        }
+        for (package, name) in [
+            ("net 1.2.0-rc.1 linux_amd64", "net-1.2.0-RC.1-linux-amd64.zip"),
+            ("net 1.2.0-Beta1+b2 darwin_arm64", "net_1.2.0-Beta1+b2_macOS_aarch64.zip"),
+            ("net 1.2.0 darwin_amd64", "net_1.2.0_darwin_all.zip"),
+            ("net 1.2.0 linux_arm", "net_1.2.0_linux_armv7.zip"),
+            ("net-extra 1.2.0 windows_386", "terraform_provider_net_extra_1.2.0_win_x86.zip"),
+            ("provider 1.2.0 linux_amd64", "terraform-provider-provider-1.2.0-linux-amd64.zip"),
+            ("linux 1.2.0 linux_amd64", "terraform-provider-linux-linux-amd64-1.2.0.zip"),
+        ] {
+            assert!(is_named(package, name), "{name}");
+        }
+    }
+
+    #[test]
+    fn name_of_another_type_version_or_platform_does_not_count() {
+        for rest in [
+            "dns_1.2.0_linux_amd64.zip",
+            "net-extra_1.2.0_linux_amd64.zip",
+            "extra-net_1.2.0_linux_amd64.zip",
+            "acme-net_1.2.0_linux_amd64.zip",
+            "my-provider-net_1.2.0_linux_amd64.zip",
+            "network_1.2.0_linux_amd64.zip",
+            "net_1.2.1_linux_amd64.zip",
+            "net_11.2.0_linux_amd64.zip",
+            "net_0.1.2.0_linux_amd64.zip",
+            "net_1.2-0_linux_amd64.zip",
+            "net-1.2.0-rc1-linux-amd64.zip",
+            "net_1.2.0_rc1_linux_amd64.zip",
+            "net_1.2.0+b_linux_amd64.zip",
+            "net_1.2.0_linux_amd64-rc1.zip",
+            "net_1.2.0_linux_amd64_0.9.0.zip",
+            "net_linux_amd64_1.2.0-rc1.zip",
+            "net_1.2.0_linux_amd64/net_0.9.0_linux_amd64.zip",
+            "net_linux_amd64.zip",
+            "net_1.2.0_linux_arm64.zip",
+            "net_1.2.0_linux_all.zip",
+            "net_1.2.0_darwin_amd64.zip",
+            "net_1.2.0_linux_amd64.zip.sig",
+            "net_1.2.0_linux_amd64",
+            "",
+        ] {
+            let name = format!("terraform-provider-{rest}");
+            assert!(!is_named("net 1.2.0 linux_amd64", &name), "{name}");
+        }
+        for (package, name) in [
+            ("net 1.2.0 linux_amd64", "extra-net_1.2.0_linux_amd64.zip"),
+            ("net 1.2.0-rc1 linux_amd64", "net_1.2.0_linux_amd64.zip"),
+            ("net 1.2.0 linux_arm", "net_1.2.0_linux_arm64.zip"),
+            ("net 1.2.0 linux_arm", "net_1.2.0_linux_arm_64.zip"),
+            ("net 1.2.0 linux_386", "net_1.2.0_linux_x86_64.zip"),
+            ("net 1.2.0 windows_amd64", "net_1.2.0_darwin_amd64.zip"),
+        ] {
+            assert!(!is_named(package, name), "{package} {name}");
+        }
+    }
+}
