@@ -18,7 +18,9 @@
 use std::time::{Duration, SystemTime};
 
 use pgp::packet::{Signature, SignatureType, SubpacketData};
-use pgp::types::{KeyDetails, KeyVersion, Tag};
+use pgp::types::{
+    EcdsaPublicParams, EddsaLegacyPublicParams, KeyDetails, KeyVersion, PublicParams, Tag,
+};
 
 use super::effort::Effort;
 use super::keyring::{Certificate, Subkey};
@@ -98,6 +100,14 @@ impl Certificate {
             .filter(|subkey| names(signature, &subkey.key))
             .map(Component::Subkey);
         primary.into_iter().chain(subkeys).collect()
+    }
+
+    /// The algorithm that keeps the `pgp` crate from verifying a component's signatures, if any.
+    pub(super) fn unsupported_algorithm(&self, component: Component<'_>) -> Option<String> {
+        unsupported_algorithm(&self.primary).or_else(|| match component {
+            Component::Primary => None,
+            Component::Subkey(subkey) => unsupported_algorithm(&subkey.key),
+        })
     }
 
     /// Finds the valid self-signature, without which nothing in the certificate counts.
@@ -234,6 +244,17 @@ fn names(signature: &Signature, key: &impl KeyDetails) -> bool {
     let (id, fingerprint) = (key.legacy_key_id(), key.fingerprint());
     signature.issuer_key_id().contains(&&id)
         || signature.issuer_fingerprint().contains(&&fingerprint)
+}
+
+fn unsupported_algorithm(key: &impl KeyDetails) -> Option<String> {
+    let params = key.public_params();
+    if let PublicParams::ECDSA(EcdsaPublicParams::Unsupported { curve, .. })
+    | PublicParams::EdDSALegacy(EddsaLegacyPublicParams::Unsupported { curve, .. }) = params
+    {
+        return Some(format!("the curve `{}`", curve.name()));
+    }
+    let is_unknown = matches!(params, PublicParams::Unknown { .. } | PublicParams::Elgamal(_));
+    is_unknown.then(|| format!("the algorithm with number {}", u8::from(key.algorithm())))
 }
 
 fn is_subkey_revocation(signature: &Signature) -> bool {

@@ -63,9 +63,13 @@ pub enum KeyTextError {
     OtherBlock,
     #[error("its armor is damaged")]
     DamagedArmor,
-    /// The block has no usable key: it is empty, version 3 or damaged.
-    #[error("its armored block has no readable key of version 4 or later")]
+    /// The block is empty or damaged.
+    #[error("its armored block has no readable key")]
     NoKey,
+    #[error(
+        "its version or size is not supported; supported are versions 4 and 6, RSA up to 8192 bits and DSA up to 3072 bits"
+    )]
+    Unsupported,
     /// Too many bytes, packets or keys.
     #[error("it is too large for a key")]
     TooLarge,
@@ -104,6 +108,7 @@ pub(super) fn read_keyring(text: &str, effort: &Effort) -> Result<Vec<Certificat
     let mut grouping = Grouping::default();
     let mut parser = PacketParser::new(packets.as_slice());
     let mut count = 0;
+    let mut reason = KeyTextError::NoKey;
     while let Some(body) = parser.next_ref() {
         count += 1;
         if count > MAX_PACKETS {
@@ -128,6 +133,9 @@ pub(super) fn read_keyring(text: &str, effort: &Effort) -> Result<Vec<Certificat
         let is_dsa = is_key && bytes.get(DSA.0) == Some(&DSA.1);
         let limit = if is_dsa { MAX_DSA } else { MAX_SIGNED };
         let is_large = (is_key || header.tag() == Tag::UserId) && bytes.len() > limit;
+        if header.tag() == Tag::PublicKey && (is_large || is_unsupported(&bytes)) {
+            reason = KeyTextError::Unsupported;
+        }
         if is_large || !USED.contains(&header.tag()) {
             grouping.unreadable(header.tag());
             continue;
@@ -137,10 +145,17 @@ pub(super) fn read_keyring(text: &str, effort: &Effort) -> Result<Vec<Certificat
             Err(_) => grouping.unreadable(header.tag()),
         }
     }
-    if grouping.certificates.is_empty() {
-        Err(KeyTextError::NoKey)
-    } else {
-        Ok(grouping.certificates)
+    if grouping.certificates.is_empty() { Err(reason) } else { Ok(grouping.certificates) }
+}
+
+/// Whether a key packet has a version or an RSA modulus that the `pgp` crate does not read.
+fn is_unsupported(key: &[u8]) -> bool {
+    const RSA: u8 = 1;
+    const MAX_RSA_BITS: u16 = 8192;
+    match *key {
+        [4, _, _, _, _, RSA, high, low, ..] => u16::from_be_bytes([high, low]) > MAX_RSA_BITS,
+        [] | [4 | 6, ..] => false,
+        [_, ..] => true,
     }
 }
 

@@ -32,7 +32,7 @@ use crate::document::SigningKey;
 
 use super::certificate::{Component, Standing, Unfit};
 use super::effort::{Effort, MOST};
-use super::keyring::{Certificate, read_keyring};
+use super::keyring::{Certificate, KeyTextError, read_keyring};
 use super::signature_error::SignatureError;
 use super::signature_facts::{
     Validity, created, is_accepted_digest, issuer_ids, signature_validity, unknown_critical,
@@ -69,8 +69,8 @@ pub enum Expired {
 
 /// Verifies a binary detached signature of a document with the keys that a registry lists.
 ///
-/// Keys are tried in order. Keys that made none of the signatures are skipped. An unreadable key is
-/// an error once it is reached. A signer with an expired key is returned only if no later key does
+/// Keys are tried in order. Unsupported keys and keys that made none of the signatures are skipped.
+/// A damaged key is an error once it is reached. A signer with an expired key is returned only if no later key does
 /// better.
 pub fn verify_detached(
     document: &[u8],
@@ -96,6 +96,11 @@ pub fn verify_detached(
             Ok(Some(signer)) if signer.expired.is_none() => return Ok(signer),
             Ok(Some(signer)) => second_best = second_best.or(Some(signer)),
             Ok(None) => {}
+            Err(
+                error @ SignatureError::UnreadableKey { source: KeyTextError::Unsupported, .. },
+            ) => {
+                search.unsupported.get_or_insert(error);
+            }
             Err(error) => return second_best.ok_or(error),
         }
     }
@@ -177,7 +182,8 @@ impl Signatures {
 struct Search {
     listed: Vec<String>,
     unfit: Vec<(String, Unfit)>,
-    refused_digest: Option<SignatureError>,
+    /// A key or digest that is not supported.
+    unsupported: Option<SignatureError>,
     effort: Effort,
 }
 
@@ -220,11 +226,17 @@ impl Search {
                 continue;
             }
             if let Some(refusal) = refused_digest(signature, certificate) {
-                self.refused_digest.get_or_insert(refusal);
+                self.unsupported.get_or_insert(refusal);
                 continue;
             }
             let own = certificate.self_statement(&self.effort);
             for component in components {
+                if let Some(algorithm) = certificate.unsupported_algorithm(component) {
+                    let key_id = certificate.key_id();
+                    self.unsupported =
+                        Some(SignatureError::UnsupportedAlgorithm { key_id, algorithm });
+                    continue;
+                }
                 let standing = own.as_ref().map_err(|unfit| *unfit);
                 match standing.and_then(|own| certificate.standing(component, own, &self.effort)) {
                     Ok(standing) => candidates.push(Candidate { certificate, component, standing }),
@@ -236,7 +248,7 @@ impl Search {
     }
 
     fn failure(self, signatures: &Signatures) -> SignatureError {
-        if let Some(refusal) = self.refused_digest {
+        if let Some(refusal) = self.unsupported {
             return refusal;
         }
         if signatures.ends_in_garbage {

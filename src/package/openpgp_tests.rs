@@ -373,13 +373,47 @@ fn refuses_dsa_keys_of_a_size_that_takes_minutes() {
     let length = u32::try_from(key.len()).unwrap().to_be_bytes();
     let acme = Forge::new(1);
     // A public key and a secret key.
-    for tag in [0xc6, 0xc5] {
+    for (tag, source) in [(0xc6, KeyTextError::Unsupported), (0xc5, KeyTextError::NoKey)] {
         let packet = [&[tag, 0xff][..], &length, &key].concat();
         let signature = acme.signature(SIGNED, vec![]);
-        let source = KeyTextError::NoKey;
         let expected = SignatureError::UnreadableKey { position: 1, count: 1, source };
         assert_eq!(verify(&signature, &[Block(packet.clone())]), Err(expected));
         assert_eq!(verify(&[signature, packet].concat(), &[acme.block(vec![])]), Ok(acme.signer()));
+    }
+}
+
+/// A certificate that has only a primary key with this packet body.
+fn raw_key(body: &[u8]) -> Block {
+    let length = u32::try_from(body.len()).unwrap().to_be_bytes();
+    Block([&[0xc6, 0xff][..], &length, body].concat())
+}
+
+#[test]
+fn key_with_an_unsupported_curve_is_called_so_and_does_not_hide_another() {
+    let brainpool = [9, 0x2b, 0x24, 3, 3, 2, 8, 1, 1, 7];
+    let key = || raw_key(&[&[4, 0, 0, 0, 1, 19][..], &brainpool, &[2, 3], &[4; 65]].concat());
+    let effort = super::effort::Effort::default();
+    let ring = super::keyring::read_keyring(&key().armored().ascii_armor, &effort).unwrap();
+    let acme = Forge::new(1);
+    let mut config = config(SignatureType::Binary, &ring[0].primary, SIGNED, vec![]);
+    config.pub_alg = acme.primary.algorithm();
+    let signature = bytes(&config.sign(&acme.primary, &Password::empty(), DOCUMENT).unwrap());
+    let message = verify(&signature, &[key()]).unwrap_err().to_string();
+    assert!(message.ends_with("the curve `brainpoolP256r1`, which is not supported"), "{message}");
+    let both = [signature, acme.signature(SIGNED, vec![])].concat();
+    assert_eq!(verify(&both, &[key(), acme.block(vec![])]), Ok(acme.signer()));
+}
+
+#[test]
+fn key_of_an_unsupported_version_or_size_is_called_so_and_does_not_hide_another() {
+    let acme = Forge::new(1);
+    let signature = acme.signature(SIGNED, vec![]);
+    let rsa_16384 = [&[4, 0, 0, 0, 1, 1, 0x40, 0][..], &[0xff; 2048], &[0, 2, 3]].concat();
+    for body in [&[5, 0, 0, 0, 1, 22, 0, 0, 0, 0][..], &rsa_16384] {
+        let source = KeyTextError::Unsupported;
+        let expected = SignatureError::UnreadableKey { position: 1, count: 1, source };
+        assert_eq!(verify(&signature, &[raw_key(body)]), Err(expected));
+        assert_eq!(verify(&signature, &[raw_key(body), acme.block(vec![])]), Ok(acme.signer()));
     }
 }
 

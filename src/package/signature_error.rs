@@ -42,7 +42,9 @@ pub enum SignatureError {
         /// Named and listed keys that cannot have signed, with the reasons.
         unfit: Vec<(String, Unfit)>,
     },
-    #[error("the signature by key `{key_id}` uses the broken digest {digest}")]
+    #[error("key `{key_id}` uses {algorithm}, which is not supported")]
+    UnsupportedAlgorithm { key_id: String, algorithm: String },
+    #[error("the signature by key `{key_id}` uses the unsupported digest {digest}")]
     RefusedDigest {
         /// The key that the signature names as issuer.
         key_id: String,
@@ -83,6 +85,10 @@ impl Failure for SignatureError {
             }
             Self::UnknownIssuer { .. } => {
                 "if the publisher has a new key, ask them to add it to the registry, then try again"
+            }
+            Self::UnsupportedAlgorithm { .. }
+            | Self::UnreadableKey { source: KeyTextError::Unsupported, .. } => {
+                "ask the publisher to sign with an RSA, Ed25519 or NIST key; until then, run `terraform providers mirror DIR` and install with `--from DIR`"
             }
             Self::FromFuture { .. } => "check the system clock",
             Self::Revoked { .. } | Self::Expired { .. } | Self::RefusedDigest { .. } => {
