@@ -55,6 +55,8 @@ mod commands {
     mod install_root;
     mod interruption;
     mod key_trust;
+    #[cfg(unix)]
+    mod large_packages;
     mod list;
     mod lock;
     mod login;
