@@ -50,7 +50,7 @@ impl Mirror {
                 filename: id.archive_name(),
                 sha256: digest,
                 size: ARCHIVE.len() as u64,
-                h1: Some(PackageHash::h1(digest)),
+                h1: PackageHash::h1(digest),
                 verdict: Verdict::Checksum,
                 protocols: vec!["5.0".to_owned()],
                 download_url: None,

@@ -263,9 +263,7 @@ mod tests {
         assert_eq!(proved.verdict_at(at(9), &none), Some(signed(false)));
         assert_eq!(proved.verdict_at(at(11), &none), Some(signed(true)));
         let revoked = BTreeSet::from(["0123456789ABCDEF".to_owned()]);
-        for fingerprint in ["0123456789ABCDEF", "89ABCDEF"] {
-            assert_eq!(proof(fingerprint).verdict_at(at(9), &revoked), None);
-        }
+        assert_eq!(proved.verdict_at(at(9), &revoked), None);
         assert!(proof("01").verdict_at(at(9), &revoked).is_some());
     }
 

@@ -333,8 +333,9 @@ fn other_file_that_the_publisher_signed_is_no_version() {
     let sums = format!("{digest}  nightly.zip\n");
     fs::write(file(&scene, "9.9.9", &format!("{LINUX}.zip")), &nightly).unwrap();
     let record = scene.record("1.1.0", LINUX);
-    let name = format!("records/9.9.9_{LINUX}_{digest}.json");
+    let name = format!("records/9.9.9/9.9.9_{LINUX}_{digest}.json");
     let forged = scene.mirrored("net").join(name);
+    fs::create_dir(forged.parent().unwrap()).unwrap();
     fs::copy(record, &forged).unwrap();
     edit_json(&forged, |record| {
         record["filename"] = "nightly.zip".into();
@@ -440,7 +441,9 @@ fn signed_release_does_not_pass_as_a_newer_version() {
     fs::copy(file(&scene, "1.0.0", &archive), file(&scene, "1.2.0", &archive)).unwrap();
     let record = scene.record("1.0.0", LINUX);
     let name = record.file_name().unwrap().to_str().unwrap().replace("1.0.0", "1.2.0");
-    fs::copy(&record, scene.mirrored("net").join("records").join(name)).unwrap();
+    let dir = scene.mirrored("net").join("records/1.2.0");
+    fs::create_dir(&dir).unwrap();
+    fs::copy(&record, dir.join(name)).unwrap();
     write_views(&scene);
     let found = verify(&scene, &["--json"]).expect_code(10);
     assert_eq!(problems(&found), [format!("bad-signature 1.2.0 {LINUX}")]);

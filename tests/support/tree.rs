@@ -46,10 +46,7 @@ fn listed(root: &Path, describe: &dyn Fn(&[u8]) -> String) -> Vec<String> {
         walk(root, "", describe, &mut lines);
     }
     // Notes of a mirror, which change with the time and with everything else.
-    lines.retain(|line| {
-        let name = line.split_whitespace().next().unwrap_or_default();
-        !name.ends_with("records/views") && !name.starts_with("wanted/")
-    });
+    lines.retain(|line| !line.starts_with("wanted/"));
     lines.sort();
     lines
 }
