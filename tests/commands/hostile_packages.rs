@@ -142,7 +142,7 @@ fn odd_entries_are_installed_kept_and_verified() {
     scene.install([]).expect_code(0);
     scene.run(["verify", "--platform", LINUX]).expect_code(0);
     let again = scene.install([]).expect_code(0);
-    assert!(again.stdout.contains("kept 1 package"), "{again}");
+    assert!(again.stdout.contains("kept 1 provider"), "{again}");
 }
 
 #[test]

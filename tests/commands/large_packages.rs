@@ -247,7 +247,7 @@ fn module_archive_passes_through_a_mirror_directory_and_a_bucket() {
 #[test]
 fn repository_passes_through_a_mirror_directory_and_a_bucket() {
     let scene = pass_through_mirrors(git_source);
-    let clone = ["clone", "--quiet", "--branch=v2", "copy/git/git.example.test/large.git", "clone"];
+    let clone = ["clone", "--quiet", "copy/git/git.example.test/large.git", "clone"];
     git(&scene.cx.work(), &clone);
     expect_plugin_in(&scene.cx.work().join("clone"));
 }

@@ -30,7 +30,7 @@ fn odd_archive() -> Vec<u8> {
         ("a/deep/tree/without/entries.txt", 0o644),
         ("helper.sh", 0o775),
         ("docs\\windows.md", 0o644),
-        ("Icon\r", 0o644),
+        ("tab\tname", 0o644),
     ];
     for (name, bits) in files {
         writer.start_file(name, mode(bits)).expect(wrote);

@@ -184,7 +184,7 @@ fn refuses_names_with_line_feeds_and_no_names() {
 fn odd_names_are_unpacked_as_they_are() {
     for name in ["Icon\r", "docs\\a.md", "aux.md"] {
         let dir = tar_gz(&[(name, tar::EntryType::Regular, 0o644, b"x")]).unwrap();
-        assert!(dir.path().join(name).is_file(), "{name:?}");
+        assert!(dir.path().join("out").join(name).is_file(), "{name:?}");
     }
 }
 
