@@ -253,7 +253,7 @@ fn unsupported_algorithm(key: &impl KeyDetails) -> Option<String> {
     {
         return Some(format!("the curve `{}`", curve.name()));
     }
-    let is_unknown = matches!(params, PublicParams::Unknown { .. } | PublicParams::Elgamal(_));
+    let is_unknown = matches!(params, PublicParams::Unknown { .. });
     is_unknown.then(|| format!("the algorithm with number {}", u8::from(key.algorithm())))
 }
 

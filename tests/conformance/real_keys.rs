@@ -60,7 +60,6 @@ fn exception(file: &str) -> Option<&'static str> {
         | "other/rpgp__rpgp__tests~openpgp~trust-pgp~scenario4.asc" => {
             Some("only the first armor block is read")
         }
-        "other/rpgp__rpgp__tests~eddsa~bp256.pub" => Some("the curve is not supported"),
         _ => None,
     }
 }
@@ -79,6 +78,8 @@ fn every_real_key_is_able_to_sign_as_gnupg_says() {
             judged += 1;
             match verify_detached(b"x", &forged, std::slice::from_ref(&key), collected()) {
                 Err(SignatureError::Mismatch { .. }) if signs => {}
+                Err(SignatureError::UnsupportedAlgorithm { .. }) if file.ends_with("bp256.pub") => {
+                }
                 Err(SignatureError::UnknownIssuer { unfit, .. })
                     if !signs || exception(&file).is_some() =>
                 {
