@@ -253,6 +253,10 @@ fn unsupported_algorithm(key: &impl KeyDetails) -> Option<String> {
     {
         return Some(format!("the curve `{}`", curve.name()));
     }
+    // The `k256` crate refuses signatures with a high `s`, which are half of those that GnuPG makes.
+    if let PublicParams::ECDSA(EcdsaPublicParams::Secp256k1 { .. }) = params {
+        return Some("the curve `secp256k1`".to_owned());
+    }
     let is_unknown = matches!(params, PublicParams::Unknown { .. });
     is_unknown.then(|| format!("the algorithm with number {}", u8::from(key.algorithm())))
 }
