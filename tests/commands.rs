@@ -57,6 +57,8 @@ mod commands {
     mod install_root;
     mod interruption;
     mod key_trust;
+    #[cfg(unix)]
+    mod large_packages;
     mod list;
     mod lock;
     mod login;
@@ -76,6 +78,7 @@ mod commands {
     #[cfg(unix)]
     mod mirror_races;
     mod mirror_selection;
+    mod mirror_without_records;
     #[cfg(unix)]
     mod module_cache;
     #[cfg(unix)]
@@ -96,7 +99,6 @@ mod commands {
     mod needed_signatures;
     #[cfg(unix)]
     mod oci;
-    mod older_mirrors;
     mod other_tools;
     mod outdated;
     mod outdated_modules;

@@ -9,10 +9,10 @@
 pub const MAX_HCL_BYTES: u64 = 2 << 20;
 
 mod age;
+mod archive_name;
 mod credentials_file;
 mod deep_stack;
 mod docker_config;
-mod evidence;
 pub mod far_side;
 mod go_json;
 pub mod hcl;
@@ -50,7 +50,6 @@ pub use age::parse_age;
 pub use credentials_file::{CredentialsFile, CredentialsFileError};
 pub use deep_stack::{on_deep_stack, spawn_deep};
 pub use docker_config::DockerConfig;
-pub use evidence::EvidenceFiles;
 pub use go_json::{JsonError, Node};
 pub use hcl_file::{HclFileError, HclProblem};
 pub use json::JsonDocumentError;

@@ -15,14 +15,12 @@
 //! - an unknown rule that is marked critical: refused;
 //! - endless signatures: each certificate is judged once, and `effort` counts the verifications.
 
-use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
-use pgp::packet::{PacketTrait, Signature, SignatureType, SubpacketData, UserId};
-use pgp::types::{KeyDetails, KeyVersion, Tag};
-
-use crate::hash::Sha256Digest;
+use pgp::packet::{Signature, SignatureType, SubpacketData};
+use pgp::types::{
+    EcdsaPublicParams, EddsaLegacyPublicParams, KeyDetails, KeyVersion, PublicParams, Tag,
+};
 
 use super::effort::Effort;
 use super::keyring::{Certificate, Subkey};
@@ -104,6 +102,14 @@ impl Certificate {
         primary.into_iter().chain(subkeys).collect()
     }
 
+    /// The algorithm that keeps the `pgp` crate from verifying a component's signatures, if any.
+    pub(super) fn unsupported_algorithm(&self, component: Component<'_>) -> Option<String> {
+        unsupported_algorithm(&self.primary).or_else(|| match component {
+            Component::Primary => None,
+            Component::Subkey(subkey) => unsupported_algorithm(&subkey.key),
+        })
+    }
+
     /// Finds the valid self-signature, without which nothing in the certificate counts.
     pub(super) fn self_statement(&self, effort: &Effort) -> Result<SelfStatement<'_>, Unfit> {
         let mut revocations = self.revocations.iter();
@@ -147,7 +153,9 @@ impl Certificate {
             .iter()
             .filter_map(|identity| {
                 let own = |signature: &&Signature| {
-                    effort.allows_one_more() && self.certifies(signature, &identity.id)
+                    effort.proves(|| {
+                        signature.verify_certification(&self.primary, Tag::UserId, &identity.id)
+                    })
                 };
                 let (revocations, certifications): (Vec<&Signature>, Vec<&Signature>) = identity
                     .signatures
@@ -162,26 +170,6 @@ impl Certificate {
                 Some(SelfStatement { signature, revocations })
             })
             .reduce(|best, next| if preferred(&next, &best) { next } else { best })
-    }
-
-    /// Whether a signature is one of this key for a user id. Publishers sign all their releases with one key, so
-    /// this is remembered.
-    fn certifies(&self, signature: &Signature, id: &UserId) -> bool {
-        static CERTIFIED: Mutex<BTreeSet<Sha256Digest>> = Mutex::new(BTreeSet::new());
-        let known = || CERTIFIED.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut facts = Vec::new();
-        let is_written = self.primary.to_writer_with_header(&mut facts).is_ok()
-            && id.to_writer_with_header(&mut facts).is_ok()
-            && signature.to_writer_with_header(&mut facts).is_ok();
-        let digest = Sha256Digest::of(&facts);
-        if is_written && known().contains(&digest) {
-            return true;
-        }
-        let certifies = signature.verify_certification(&self.primary, Tag::UserId, id).is_ok();
-        if is_written && certifies {
-            known().insert(digest);
-        }
-        certifies
     }
 
     fn binding<'a>(&'a self, subkey: &'a Subkey, effort: &Effort) -> Result<Binding<'a>, Unfit> {
@@ -256,6 +244,21 @@ fn names(signature: &Signature, key: &impl KeyDetails) -> bool {
     let (id, fingerprint) = (key.legacy_key_id(), key.fingerprint());
     signature.issuer_key_id().contains(&&id)
         || signature.issuer_fingerprint().contains(&&fingerprint)
+}
+
+fn unsupported_algorithm(key: &impl KeyDetails) -> Option<String> {
+    let params = key.public_params();
+    if let PublicParams::ECDSA(EcdsaPublicParams::Unsupported { curve, .. })
+    | PublicParams::EdDSALegacy(EddsaLegacyPublicParams::Unsupported { curve, .. }) = params
+    {
+        return Some(format!("the curve `{}`", curve.name()));
+    }
+    // The `k256` crate refuses signatures with a high `s`, which are half of those that GnuPG makes.
+    if let PublicParams::ECDSA(EcdsaPublicParams::Secp256k1 { .. }) = params {
+        return Some("the curve `secp256k1`".to_owned());
+    }
+    let is_unknown = matches!(params, PublicParams::Unknown { .. });
+    is_unknown.then(|| format!("the algorithm with number {}", u8::from(key.algorithm())))
 }
 
 fn is_subkey_revocation(signature: &Signature) -> bool {

@@ -9,32 +9,24 @@
 //!   a file counts with that file's content, wherever it is: `terraform` and `tofu` do the same,
 //!   and the content is what gets hashed;
 //! - a directory that takes hours to hash, such as one with a sparse file of 10 TB: the limits for
-//!   archives apply;
-//! - thousands of directories with links to one large file: it is read once.
+//!   archives apply.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::fmt::{Display, Write as _};
 use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 
 use sha2::{Digest as _, Sha256};
 
-use crate::disk::{FileStamp, ReadBuffer, open_file, real_path};
+use crate::disk::{ReadBuffer, SafePath, open_file, real_path};
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::hash::{PackageHash, Sha256Digest};
 
 use super::archive::{Archive, Entry, MAX_CONTENT, MAX_ENTRIES};
 use super::archive_error::ArchiveError;
 use super::archive_walk::Nowhere;
-use super::layout::MAX_DEPTH;
 use super::module::ModuleFilesError;
-
-/// The digests of the large files that this run has read.
-static DIGESTS: Mutex<BTreeMap<FileStamp, Sha256Digest>> = Mutex::new(BTreeMap::new());
-/// In bytes. Reading a smaller file takes little longer than opening it.
-const LEAST_REMEMBERED: u64 = 64 << 10;
 
 /// Why a directory has no `h1:` hash.
 #[derive(Debug, thiserror::Error)]
@@ -46,9 +38,10 @@ pub enum DirectoryHashError {
     #[error("`{}` is not a regular file", path.display())]
     NoFile { path: PathBuf },
     #[error(
-        "`{}` exceeds {MAX_ENTRIES} files, {} GiB or {MAX_DEPTH} levels of directories",
+        "`{}` exceeds {MAX_ENTRIES} files, {} GiB or {} levels of directories",
         path.display(),
-        MAX_CONTENT >> 30
+        MAX_CONTENT >> 30,
+        SafePath::MAX_DEPTH
     )]
     TooLarge { path: PathBuf },
     /// A name that the hashed text cannot represent.
@@ -74,7 +67,7 @@ impl Failure for DirectoryHashError {
 /// Computes the `h1:` hash of an archive (facts 4.5).
 ///
 /// Every entry of the central directory counts under its raw name. A duplicate name is listed
-/// twice, both times with the content of the last entry. The archive need not be fit for unpacking.
+/// twice, both times with the content of the last entry.
 pub fn h1_of_zip(path: &Path) -> Result<PackageHash, ArchiveError> {
     let archive = Archive::open(path)?;
     let digests = archive.walk(&mut Nowhere)?;
@@ -104,7 +97,12 @@ pub(super) fn h1_of_entries(entries: &[Entry], digests: &[Sha256Digest]) -> Pack
 
 /// The hash over one line per file, sorted by the bytes of the name (facts 4.3). A line is the
 /// content's digest or description, two spaces, and the name. Names must not contain line feeds.
-pub(super) fn h1_of_lines<N: AsRef<[u8]>, C: Display>(mut lines: Vec<(N, C)>) -> PackageHash {
+pub(super) fn h1_of_lines<N: AsRef<[u8]>, C: Display>(lines: Vec<(N, C)>) -> PackageHash {
+    PackageHash::h1(digest_of_lines(lines))
+}
+
+/// The digest that [`h1_of_lines`] encodes.
+pub(super) fn digest_of_lines<N: AsRef<[u8]>, C: Display>(mut lines: Vec<(N, C)>) -> Sha256Digest {
     lines.sort_by(|(one, _), (other, _)| one.as_ref().cmp(other.as_ref()));
     let mut hash = Sha256::new();
     let mut column = String::with_capacity(72);
@@ -115,7 +113,7 @@ pub(super) fn h1_of_lines<N: AsRef<[u8]>, C: Display>(mut lines: Vec<(N, C)>) ->
         hash.update(name.as_ref());
         hash.update(b"\n");
     }
-    PackageHash::h1(Sha256Digest(hash.finalize().into()))
+    Sha256Digest(hash.finalize().into())
 }
 
 /// All files below a directory, including hidden ones. Links are listed, not followed. The limits
@@ -141,7 +139,7 @@ fn files_below(root: &Path) -> Result<Vec<PathBuf>, DirectoryHashError> {
                 bytes = bytes.saturating_add(size);
                 files.push(path);
             }
-            if entries > MAX_ENTRIES || bytes > MAX_CONTENT || depth > MAX_DEPTH {
+            if entries > MAX_ENTRIES || bytes > MAX_CONTENT || depth > SafePath::MAX_DEPTH {
                 let path = root.to_owned();
                 return Err(DirectoryHashError::TooLarge { path });
             }
@@ -160,14 +158,7 @@ pub(super) fn digest_of_file(
         return Err(DirectoryHashError::NoFile { path: path.to_owned() });
     }
     let file = open_file(path).map_err(read)?;
-    let stamp = FileStamp::lasting(file.get_ref()).filter(|it| it.size >= LEAST_REMEMBERED);
-    let known = || DIGESTS.lock().unwrap_or_else(PoisonError::into_inner);
-    if let Some(digest) = stamp.and_then(|it| known().get(&it).copied()) {
-        return Ok(digest);
-    }
-    let digest = digest_of(file, buffer).map_err(read)?;
-    known().extend(stamp.map(|it| (it, digest)));
-    Ok(digest)
+    digest_of(file, buffer).map_err(read)
 }
 
 fn digest_of(mut file: io::Take<File>, buffer: &mut [u8]) -> io::Result<Sha256Digest> {
@@ -204,24 +195,4 @@ pub(super) fn component_bytes(component: &std::ffi::OsStr) -> Option<&[u8]> {
 #[cfg(not(unix))]
 pub(super) fn component_bytes(component: &std::ffi::OsStr) -> Option<&[u8]> {
     component.to_str().map(str::as_bytes)
-}
-
-#[cfg(all(test, unix))]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn large_file_is_read_once_if_it_is_old() {
-        // Without a buffer, a file that is read seems empty.
-        let is_remembered = |path: &Path| {
-            digest_of_file(path, &mut [0; 4096]).unwrap() == digest_of_file(path, &mut []).unwrap()
-        };
-        let dir = tempfile::tempdir().unwrap();
-        let (link, new) = (dir.path().join("link"), dir.path().join("new"));
-        std::os::unix::fs::symlink("/bin/sh", &link).unwrap();
-        fs::write(&new, fs::read(&link).unwrap()).unwrap();
-        let is_lasting = |path| FileStamp::lasting(&File::open(path).unwrap()).is_some();
-        assert!(is_remembered(&link));
-        assert!(!is_remembered(&new) || is_lasting(&new));
-    }
 }

@@ -28,14 +28,13 @@ mod openpgp;
 mod openpgp_tests;
 mod plugin_name;
 mod recall;
-mod rsa_signature;
 mod shasums_seal;
 mod signature_error;
 mod signature_facts;
 mod unpack;
 mod verified;
 
-pub use archive_error::{ArchiveError, NameProblem};
+pub use archive_error::ArchiveError;
 pub use arriving::{Arrival, ArrivedContents, ArrivingArchive};
 pub use authenticate::{Expectation, Mismatch, RegistryExpectation, Reported, authenticate};
 pub use certificate::Unfit;
@@ -46,7 +45,7 @@ pub use keyring::KeyTextError;
 pub use module::{
     ChecksumSource, ChecksumTextError, FormatChoice, ModuleArchiveError, ModuleChecksum,
     ModuleFilesError, ModuleFormat, ModuleLimits, ModulePackError, ModuleTarget, PlacedSize,
-    are_within, digest_of_packed, has_links, hash_of_module, pack_module, package_size,
+    are_within, digest_of_module, has_links, hash_of_module, pack_module, package_size,
     placeable_size, unpack_module,
 };
 pub use openpgp::{Expired, Signer, fingerprints, revoked_keys, verify_detached};

@@ -73,9 +73,7 @@ impl RememberedProof {
         else {
             return Some(self.verdict.clone());
         };
-        // Records of earlier versions contain only the end of a fingerprint.
-        let is_signer = |key: &String| key.ends_with(&signer.fingerprint);
-        (!revoked.iter().any(is_signer)).then(|| Verdict::Signed {
+        (!revoked.contains(&signer.fingerprint)).then(|| Verdict::Signed {
             key_id: key_id.clone(),
             expired: *expired || signer.expires.is_some_and(|end| end < seconds_since_1970(now)),
         })
@@ -265,9 +263,7 @@ mod tests {
         assert_eq!(proved.verdict_at(at(9), &none), Some(signed(false)));
         assert_eq!(proved.verdict_at(at(11), &none), Some(signed(true)));
         let revoked = BTreeSet::from(["0123456789ABCDEF".to_owned()]);
-        for fingerprint in ["0123456789ABCDEF", "89ABCDEF"] {
-            assert_eq!(proof(fingerprint).verdict_at(at(9), &revoked), None);
-        }
+        assert_eq!(proved.verdict_at(at(9), &revoked), None);
         assert!(proof("01").verdict_at(at(9), &revoked).is_some());
     }
 

@@ -84,37 +84,6 @@ fn only_the_right_to_execute_is_taken_from_the_archive() {
 }
 
 #[test]
-fn time_ends_an_archive_of_empty_streams_and_all_after_it() {
-    use std::time::Duration;
-
-    let dir = tempfile::tempdir().unwrap();
-    let archive = dir.path().join("archive");
-    std::fs::write(&archive, b"BZh9\x17rE8P\x90\0\0\0\0".repeat(1_000_000)).unwrap();
-    let time = crate::disk::TimeBudget::new(Duration::from_millis(10), Duration::ZERO);
-    for format in [ModuleFormat::TarBz2, ModuleFormat::Zip] {
-        let target = super::ModuleTarget::new(dir.path(), small());
-        let error = super::archive::unpack_within(&time, &archive, format, target).unwrap_err();
-        assert!(matches!(error, ModuleArchiveError::TooSlow), "{error}");
-    }
-}
-
-#[test]
-fn time_ends_a_zip_archive_within_an_entry() {
-    use std::time::Duration;
-
-    let dir = tempfile::tempdir().unwrap();
-    let (files, archive) = (dir.path().join("files"), dir.path().join("archive"));
-    std::fs::create_dir(&files).unwrap();
-    std::fs::write(files.join("main.tf"), "# text").unwrap();
-    super::pack_module(&files, std::fs::File::create(&archive).unwrap(), small()).unwrap();
-    for (time, is_enough) in [(Duration::MAX, true), (Duration::ZERO, false)] {
-        let time = crate::disk::TimeBudget::new(time, Duration::ZERO);
-        let mut target = super::ModuleTarget::new(&files, small());
-        assert_eq!(super::zip::unpack(&archive, &mut target, &time.begin()).is_ok(), is_enough);
-    }
-}
-
-#[test]
 fn other_names_for_the_directory_of_git_are_refused() {
     for name in [
         "a/b/.GIT/hooks/x",
@@ -204,10 +173,18 @@ fn refuses_a_name_that_is_a_file_and_a_directory() {
 }
 
 #[test]
-fn refuses_names_of_control_characters_and_no_names() {
-    for name in ["a\nb", "a\u{1b}[2J", ".", "/."] {
+fn refuses_names_with_line_feeds_and_no_names() {
+    for name in ["a\nb", ".", "/."] {
         let entry = (name, tar::EntryType::Continuous, 0o644, &b"x"[..]);
         assert!(matches!(tar_gz(&[entry]), Err(ModuleArchiveError::Name { .. })), "{name:?}");
+    }
+}
+
+#[test]
+fn odd_names_are_unpacked_as_they_are() {
+    for name in ["Icon\r", "docs\\a.md", "aux.md"] {
+        let dir = tar_gz(&[(name, tar::EntryType::Regular, 0o644, b"x")]).unwrap();
+        assert!(dir.path().join("out").join(name).is_file(), "{name:?}");
     }
 }
 

@@ -7,22 +7,11 @@ use std::path::{Path, PathBuf};
 
 use super::archive_error::ModuleArchiveError;
 use super::target::ModuleTarget;
-use crate::disk::TimedStep;
 use crate::package::archive::Archive;
 use crate::package::archive_error::ArchiveError;
 use crate::package::archive_walk::Place;
 
-const TYPE_MASK: u32 = 0o170_000;
-const REGULAR: u32 = 0o100_000;
-const LINK: u32 = 0o120_000;
-/// The mode of a file written instead of a link (facts/modules 4.2).
-const LINK_MODE: u32 = 0o777;
-
-pub(super) fn unpack(
-    path: &Path,
-    target: &mut ModuleTarget<'_>,
-    step: &TimedStep<'_>,
-) -> Result<(), ModuleArchiveError> {
+pub(super) fn unpack(path: &Path, target: &mut ModuleTarget<'_>) -> Result<(), ModuleArchiveError> {
     let archive = Archive::open(path)?;
     // The walk verifies that the archive has exactly the declared size.
     target.add_bytes(archive.size())?;
@@ -33,19 +22,12 @@ pub(super) fn unpack(
             target.directory(&entry.name)?;
             None
         } else {
-            let mode = match entry.mode & TYPE_MASK {
-                REGULAR | 0 => entry.mode,
-                LINK => LINK_MODE,
-                _ => {
-                    return Err(ModuleArchiveError::Special { entry: entry.display() });
-                }
-            };
             // Created now and opened again later, since a hundred thousand files cannot be open at
             // once.
-            target.open(&entry.name, mode)?.map(|(path, _)| path)
+            target.open(&entry.name, entry.mode)?.map(|(path, _)| path)
         });
     }
-    let mut place = Opened { paths: &opened, step };
+    let mut place = Opened { paths: &opened };
     archive.walk(&mut place)?;
     Ok(())
 }
@@ -53,7 +35,6 @@ pub(super) fn unpack(
 /// The files created for the entries; `None` for entries that are left out.
 struct Opened<'o> {
     paths: &'o [Option<PathBuf>],
-    step: &'o TimedStep<'o>,
 }
 
 impl Place for Opened<'_> {
@@ -71,9 +52,5 @@ impl Place for Opened<'_> {
 
     fn failed(&self, index: usize, source: io::Error) -> ArchiveError {
         ArchiveError::Write { path: self.paths[index].clone().unwrap_or_default(), source }
-    }
-
-    fn step(&self) -> Option<&TimedStep<'_>> {
-        Some(self.step)
     }
 }
