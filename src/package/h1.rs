@@ -13,7 +13,7 @@
 
 use std::collections::HashMap;
 use std::fmt::{Display, Write as _};
-use std::fs::{self, File};
+use std::fs;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
@@ -148,27 +148,30 @@ fn files_below(root: &Path) -> Result<Vec<PathBuf>, DirectoryHashError> {
     Ok(files)
 }
 
-pub(super) fn digest_of_file(
+fn digest_of_file(path: &Path, buffer: &mut [u8]) -> Result<Sha256Digest, DirectoryHashError> {
+    let mut hash = Sha256::new();
+    read_file(path, buffer, |bytes| hash.update(bytes))?;
+    Ok(Sha256Digest(hash.finalize().into()))
+}
+
+/// Passes the content of the regular file at `path` to `consume`, piece by piece.
+pub(super) fn read_file(
     path: &Path,
     buffer: &mut [u8],
-) -> Result<Sha256Digest, DirectoryHashError> {
+    mut consume: impl FnMut(&[u8]),
+) -> Result<(), DirectoryHashError> {
     let read = |source| DirectoryHashError::Read { path: path.to_owned(), source };
     // Checked before opening, because opening a pipe waits for a writer.
     if !fs::metadata(path).map_err(read)?.is_file() {
         return Err(DirectoryHashError::NoFile { path: path.to_owned() });
     }
-    let file = open_file(path).map_err(read)?;
-    digest_of(file, buffer).map_err(read)
-}
-
-fn digest_of(mut file: io::Take<File>, buffer: &mut [u8]) -> io::Result<Sha256Digest> {
-    let mut hash = Sha256::new();
+    let mut file = open_file(path).map_err(read)?;
     loop {
         match file.read(buffer) {
-            Ok(0) => return Ok(Sha256Digest(hash.finalize().into())),
-            Ok(count) => hash.update(&buffer[..count]),
+            Ok(0) => return Ok(()),
+            Ok(count) => consume(&buffer[..count]),
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            Err(error) => return Err(error),
+            Err(error) => return Err(read(error)),
         }
     }
 }

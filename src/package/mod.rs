@@ -44,8 +44,8 @@ pub use h1::{DirectoryHashError, h1_of_directory, h1_of_zip};
 pub use keyring::KeyTextError;
 pub use module::{
     ChecksumSource, ChecksumTextError, FormatChoice, ModuleArchiveError, ModuleChecksum,
-    ModuleFilesError, ModuleFormat, ModuleLimits, ModulePackError, ModuleTarget, PlacedSize,
-    are_within, digest_of_module, has_links, hash_of_module, pack_module, package_size,
+    ModuleFilesError, ModuleFormat, ModuleHashes, ModuleLimits, ModulePackError, ModuleTarget,
+    PlacedSize, are_within, digest_of_module, has_links, hash_of_module, pack_module, package_size,
     placeable_size, unpack_module,
 };
 pub use openpgp::{Expired, Signer, fingerprints, revoked_keys, verify_detached};

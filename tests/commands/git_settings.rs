@@ -117,3 +117,18 @@ fn the_files_of_a_module_do_not_depend_on_the_users_settings() {
     scene.install("a", ["--locked", "--no-cache"]).expect_code(0);
     assert_eq!(["x/main.tf", "x/a.bat"].map(|it| scene.content("a", it)), ["# a\n", "a\r\n"]);
 }
+
+#[test]
+fn a_module_that_git_checks_out_with_other_line_ends_matches_its_lock() {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    repository.commit([("main.tf", "# a\n"), ("windows.txt", "a\r\n"), ("data", "\0\n")], "v1");
+    scene.root("a", [("x", &repository.url)]);
+    scene.scene.cx.run(["lock", "-C", "a"]).expect_code(0);
+    scene.install("a", []).expect_code(0);
+    for (name, content, code) in [("x/main.tf", "# a\r\n", 0), ("x/data", "\0\r\n", 10)] {
+        fs::remove_file(scene.installed("a", name)).unwrap();
+        fs::write(scene.installed("a", name), content).unwrap();
+        scene.scene.cx.run(["verify", "-C", "a"]).expect_code(code);
+    }
+}

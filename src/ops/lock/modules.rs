@@ -16,7 +16,7 @@ use std::path::PathBuf;
 
 use crate::config::{ModuleFailure, ModuleWalk, OpenCall};
 use crate::disk;
-use crate::document::{LockedModule, MODULE_LOCK_NAME, ModuleHash, ModuleLock};
+use crate::document::{LockedModule, MODULE_LOCK_NAME, ModuleLock};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::lock::module_changes::changes;
 use crate::ops::lock::module_name::ModuleName;
@@ -33,6 +33,7 @@ use crate::ops::{
     Action, Effect, Fetcher, Kinds, LockedVersions, ModuleInstallError, ModuleOrigins,
     ModuleOutcome, OpError, Reporter, SourcedRoot,
 };
+use crate::package::ModuleHashes;
 
 /// Locks the modules of all root modules in a run.
 pub(in crate::ops) struct ModuleLocker<'l> {
@@ -150,7 +151,7 @@ impl<'l> ModuleLocker<'l> {
         &self,
         packages: &ModulePackages<'_>,
         resolved: &Resolved,
-    ) -> Result<(Obtained, ModuleHash), ModuleInstallError> {
+    ) -> Result<(Obtained, ModuleHashes), ModuleInstallError> {
         let obtained = packages.obtain(resolved, &self.scratch.place().await?).await?;
         let hash = obtained.received.hash().await?.clone();
         Ok((obtained, hash))
@@ -333,7 +334,7 @@ impl Site<'_, '_> {
     /// Reads the package of a call. If the call is locked, this has to be the locked one.
     async fn read(&self, resolved: &Resolved) -> Result<Read, ModuleInstallError> {
         let Wanted { call, locked, version, .. } = &resolved.wanted;
-        let (package, hash) = self.locker.package(self.packages, resolved).await?;
+        let (package, hashes) = self.locker.package(self.packages, resolved).await?;
         let Obtained { received, subdir } = package;
         let told = resolved.wanted.locked_package();
         let locked = locked.as_ref().map(|locked| LockedModule {
@@ -342,7 +343,7 @@ impl Site<'_, '_> {
             ..locked.clone()
         });
         if let Some(locked) = &locked {
-            check_received(&received, &hash, locked)?;
+            check_received(&received, &hashes, locked)?;
         }
         let package = received.whole.clone();
         let directory = on_blocking_pool(move || subdir.find(&package)).await?;
@@ -356,12 +357,12 @@ impl Site<'_, '_> {
             source: call.source.redacted(),
             version: version.clone(),
             identity: received.identity.clone(),
-            hash,
+            hash: hashes.for_package(&received.identity).clone(),
             directory,
         };
         let old = self.old.calls.get(&call.key);
         let old = old.filter(|old| tells_package(old, &call.source));
-        Ok(Read { dir, package, locked: as_locked(&received, new, old) })
+        Ok(Read { dir, package, locked: as_locked(&received, &hashes, new, old) })
     }
 
     /// Enters the lock entry of a call.
@@ -379,13 +380,18 @@ impl Site<'_, '_> {
 
 /// The new lock entry of a package. Behind a mirror this is the old entry, so that the lock keeps
 /// the publisher's package.
-fn as_locked(received: &Received, new: LockedModule, old: Option<&LockedModule>) -> LockedModule {
+fn as_locked(
+    received: &Received,
+    hashes: &ModuleHashes,
+    new: LockedModule,
+    old: Option<&LockedModule>,
+) -> LockedModule {
     match old {
         Some(old)
             if (&old.source, &old.version, &old.directory)
                 == (&new.source, &new.version, &new.directory) =>
         {
-            let fits = check_received(received, &new.hash, old);
+            let fits = check_received(received, hashes, old);
             fits.map_or(new, |()| old.clone())
         }
         Some(_) | None => new,

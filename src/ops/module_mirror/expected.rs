@@ -11,7 +11,7 @@ use crate::document::{
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::modules::mismatch::{Received, check_directory, check_received, may_be_repacked};
 use crate::ops::{ModuleInstallError, ModuleMismatch};
-use crate::package::{has_links, hash_of_module};
+use crate::package::{ModuleHashes, has_links, hash_of_module};
 use crate::source::{ModuleFetchError, find_subdir};
 
 /// The lock entries for a package.
@@ -132,20 +132,21 @@ impl Expected {
         let Some(origin) = evidence.identity.as_ref().or(packed.as_ref()) else {
             return Ok(FarSideFit::Fits);
         };
-        let (_, hash) = self.hashed(dir).await?;
+        let (_, hashes) = self.hashed(dir).await?;
         let mut fit = FarSideFit::Fits;
         for locked in &self.locked {
-            let has_files = hash == locked.hash;
+            let hash = hashes.for_package(&locked.identity);
+            let has_files = *hash == locked.hash;
             if *origin == locked.identity {
                 fit = if has_files { fit } else { FarSideFit::Refused };
             } else if !(has_files && may_be_repacked(origin, locked)) {
-                return Err(mismatch(locked, origin.clone(), Some(hash)));
+                return Err(mismatch(locked, origin.clone(), Some(hash.clone())));
             }
         }
         Ok(fit)
     }
 
-    async fn hashed(&self, dir: &Path) -> Result<(PathBuf, ModuleHash), ModuleMirrorError> {
+    async fn hashed(&self, dir: &Path) -> Result<(PathBuf, ModuleHashes), ModuleMirrorError> {
         let (mut dir, parts) = (dir.to_owned(), self.parts.clone());
         let hashed = on_blocking_pool(move || {
             for part in &parts {

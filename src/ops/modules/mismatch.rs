@@ -16,14 +16,14 @@ use crate::address::PackageDir;
 use crate::document::{LockedModule, ModuleHash, ModuleLock, PackageIdentity};
 use crate::ops::ModuleInstallError;
 use crate::ops::blocking::on_blocking_pool;
-use crate::package::{DirectoryHashError, hash_of_module};
+use crate::package::{DirectoryHashError, ModuleHashes, hash_of_module};
 
 #[derive(Debug, Clone)]
 pub(in crate::ops) struct Received {
     pub(in crate::ops) identity: PackageIdentity,
     /// The directory with all of its files, including hidden ones.
     pub(in crate::ops) whole: PathBuf,
-    hash: Arc<OnceCell<ModuleHash>>,
+    hash: Arc<OnceCell<ModuleHashes>>,
 }
 
 impl Received {
@@ -32,7 +32,7 @@ impl Received {
     }
 
     /// Reads the files only once, since thousands of calls can have the same package.
-    pub(in crate::ops) async fn hash(&self) -> Result<&ModuleHash, DirectoryHashError> {
+    pub(in crate::ops) async fn hash(&self) -> Result<&ModuleHashes, DirectoryHashError> {
         let dir = self.whole.clone();
         self.hash.get_or_try_init(|| on_blocking_pool(move || hash_of_module(&dir))).await
     }
@@ -136,19 +136,21 @@ pub(in crate::ops) async fn check_installed_files(
     lock: &ModuleLock,
     locked: &LockedModule,
 ) -> Result<(), ModuleInstallError> {
-    let hash = on_blocking_pool(move || hash_of_module(&dir)).await?;
-    match ModuleMismatch::find(locked, None, &hash).filter(|_| !lock.accepts(locked, &hash)) {
+    let hashes = on_blocking_pool(move || hash_of_module(&dir)).await?;
+    let hash = hashes.for_package(&locked.identity);
+    match ModuleMismatch::find(locked, None, hash).filter(|_| !lock.accepts(locked, hash)) {
         None => Ok(()),
         Some(mismatch) => Err(ModuleInstallError::LockMismatch(Box::new(mismatch))),
     }
 }
 
-/// Fails if a package whose files have the hash `hash` is not the locked one.
+/// Fails if a package whose files have these `hashes` is not the locked one.
 pub(in crate::ops) fn check_received(
     received: &Received,
-    hash: &ModuleHash,
+    hashes: &ModuleHashes,
     locked: &LockedModule,
 ) -> Result<(), ModuleInstallError> {
+    let hash = hashes.for_package(&locked.identity);
     let Some(mismatch) = ModuleMismatch::find(locked, Some(&received.identity), hash) else {
         return Ok(());
     };

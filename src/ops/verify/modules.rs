@@ -188,6 +188,7 @@ impl Check<'_> {
         };
         let files = package.clone();
         let hash = on_blocking_pool(move || hash_of_module(&files)).await;
+        let hash = hash.map(|hashes| hashes.for_package(&self.locked.identity).clone());
         let finding = |kind| self.finding(kind).at(&package);
         match hash {
             Ok(hash) if self.lock.accepts(self.locked, &hash) => Ok(None),

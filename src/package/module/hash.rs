@@ -6,6 +6,9 @@
 //! package for a second use (facts/modules 3.3), so some installed copies match only the second
 //! hash.
 //!
+//! Git converts the line ends of text files, as its settings and attributes say. So the hash of a
+//! repository or a local directory reads each CRLF in a text file as LF, see [`ModuleHashes`].
+//!
 //! Attacks and answers:
 //! - *a file name with a line feed*, which would forge lines of the hashed text: refused;
 //! - *a link instead of a file with the same content*, to be redirected later: a link counts as a
@@ -19,22 +22,46 @@
 
 use std::fmt;
 use std::fs;
+use std::io;
 use std::path::Path;
 
 use sha2::{Digest as _, Sha256};
 
 use crate::disk::{ReadBuffer, real_path};
-use crate::document::ModuleHash;
+use crate::document::{ModuleHash, PackageIdentity};
 use crate::hash::Sha256Digest;
 
 use super::archive::ModuleLimits;
 use super::files::{ModuleFile, ModuleFiles, ModuleFilesError};
+use super::line_ends::TextHasher;
 use crate::package::h1::{
-    DirectoryHashError, component_bytes, digest_of_file, digest_of_lines, h1_of_lines, name_below,
+    DirectoryHashError, component_bytes, digest_of_lines, h1_of_lines, name_below, read_file,
 };
 
-/// The names and contents of files.
-type Lines = Vec<(Vec<u8>, Content)>;
+/// The hashes of a package's files, with and without their line ends.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ModuleHashes {
+    exact: ModuleHash,
+    with_lf: ModuleHash,
+}
+
+impl ModuleHashes {
+    /// The hash that a lock entry with this `identity` has.
+    pub fn for_package(&self, identity: &PackageIdentity) -> &ModuleHash {
+        match identity {
+            PackageIdentity::Archive(_) => &self.exact,
+            PackageIdentity::Commit(_) | PackageIdentity::Directory => &self.with_lf,
+        }
+    }
+}
+
+/// A file or link of a package.
+struct Line {
+    name: Vec<u8>,
+    is_hidden: bool,
+    exact: Content,
+    with_lf: Content,
+}
 
 /// The content column of a line.
 #[derive(Clone, Copy)]
@@ -56,37 +83,41 @@ impl fmt::Display for Content {
 
 /// Computes the hashes of the module package in the directory `path`, which may be a link. Blocks,
 /// and reads all files.
-pub fn hash_of_module(path: &Path) -> Result<ModuleHash, DirectoryHashError> {
-    let (visible, all) = lines(path)?;
-    Ok(ModuleHash { visible: h1_of_lines(visible), all: h1_of_lines(all) })
+pub fn hash_of_module(path: &Path) -> Result<ModuleHashes, DirectoryHashError> {
+    let lines = lines(path)?;
+    let hash = |content: fn(&Line) -> Content| {
+        let h1 = |with_hidden: bool| {
+            let included = lines.iter().filter(|line| with_hidden || !line.is_hidden);
+            h1_of_lines(included.map(|line| (line.name.clone(), content(line))).collect())
+        };
+        ModuleHash { visible: h1(false), all: h1(true) }
+    };
+    Ok(ModuleHashes { exact: hash(|line| line.exact), with_lf: hash(|line| line.with_lf) })
 }
 
 /// The digest in the `h1:` hash of all files. It identifies a package that has neither an archive
 /// nor a commit. Blocks, and reads all files.
 pub fn digest_of_module(path: &Path) -> Result<Sha256Digest, DirectoryHashError> {
-    let (_, all) = lines(path)?;
-    Ok(digest_of_lines(all))
+    Ok(digest_of_lines(lines(path)?.into_iter().map(|line| (line.name, line.exact)).collect()))
 }
 
-/// The lines of the visible files, and those of all files.
-fn lines(path: &Path) -> Result<(Lines, Lines), DirectoryHashError> {
+fn lines(path: &Path) -> Result<Vec<Line>, DirectoryHashError> {
     let root = real_path(path).map_err(unreadable(path))?;
     let mut buffer = ReadBuffer::new(ReadBuffer::USUAL);
-    let (mut visible, mut all) = (Vec::new(), Vec::new());
+    let mut lines = Vec::new();
     for ModuleFile { path, kind, is_hidden } in files_below(&root)? {
         let name = name_below(&root, &path)
             .ok_or_else(|| DirectoryHashError::Name { path: path.clone() })?;
-        let content = if kind.is_symlink() {
-            Content::Link(digest_of_link(&path)?)
+        let [exact, with_lf] = if kind.is_symlink() {
+            [Content::Link(digest_of_link(&path)?); 2]
         } else {
-            Content::File(digest_of_file(&path, &mut buffer)?)
+            let mut hasher = TextHasher::default();
+            read_file(&path, &mut buffer, |bytes| hasher.update(bytes))?;
+            hasher.finish().map(Content::File)
         };
-        if !is_hidden {
-            visible.push((name.clone(), content));
-        }
-        all.push((name, content));
+        lines.push(Line { name, is_hidden, exact, with_lf });
     }
-    Ok((visible, all))
+    Ok(lines)
 }
 
 /// Whether any visible file is a link. Packed as a regular file, it would change the hash of the
@@ -107,7 +138,7 @@ fn digest_of_link(path: &Path) -> Result<Sha256Digest, DirectoryHashError> {
     Ok(Sha256Digest(Sha256::digest(text).into()))
 }
 
-fn unreadable(path: &Path) -> impl Fn(std::io::Error) -> DirectoryHashError {
+fn unreadable(path: &Path) -> impl Fn(io::Error) -> DirectoryHashError {
     move |source| DirectoryHashError::Read { path: path.to_owned(), source }
 }
 
@@ -131,7 +162,7 @@ mod tests {
     }
 
     fn hash(root: &tempfile::TempDir) -> ModuleHash {
-        hash_of_module(root.path()).unwrap()
+        hash_of_module(root.path()).unwrap().exact
     }
 
     #[test]
@@ -140,6 +171,19 @@ mod tests {
         assert_eq!(hash(&root).visible, h1_of_directory(root.path()).unwrap());
         assert_eq!(hash(&root).visible, hash(&root).all);
         assert_ne!(hash(&root), hash(&package(&[("main.tf", "a")])));
+    }
+
+    #[test]
+    fn line_ends_count_only_in_archives() {
+        let [unix, windows] = ["a\nb\n", "a\r\nb\r\n"]
+            .map(|text| hash_of_module(package(&[("main.tf", text)]).path()).unwrap());
+        for (identity, is_same) in [
+            (PackageIdentity::Commit("1".repeat(40).parse().unwrap()), true),
+            (PackageIdentity::Directory, true),
+            (PackageIdentity::Archive(Sha256Digest::of(b"")), false),
+        ] {
+            assert_eq!(*windows.for_package(&identity) == unix.exact, is_same, "{identity:?}");
+        }
     }
 
     #[test]
