@@ -125,6 +125,10 @@ impl Client {
         let limits = self.limits();
         let work = async {
             let reply = exchange(self, self.documents(), outgoing).await?;
+            if outgoing.method == Method::HEAD {
+                // Its `Content-Length` is that of a body which is not sent, so no limit applies.
+                return Ok(without_body(&reply));
+            }
             let mut answer = read_answer(reply, request.cap, request.overflow, limits).await?;
             let secrets = request.bearer.cloned().into_iter().chain(secrets_of(&request.url));
             // Masking a short secret could damage a document.
@@ -159,19 +163,7 @@ pub(super) async fn read_answer(
     overflow: Overflow,
     limits: Limits,
 ) -> Result<Answer, AttemptError> {
-    let hops = std::mem::take(&mut reply.hops);
-    let headers = reply.response.headers();
-    let mut answer = Answer {
-        status: reply.response.status().as_u16(),
-        final_url: reply.url.clone(),
-        hops,
-        content_type: text(headers, "content-type").map(str::to_owned),
-        content_length: reply.response.content_length(),
-        headers: texts(headers),
-        body: Vec::new(),
-        token_sent: reply.token_sent,
-        tries: 1,
-    };
+    let mut answer = without_body(&reply);
     let encoding = refuse_encoding(&reply);
     if !answer.is_success() {
         // Report the status, even if the body is odd, endless or incomplete.
@@ -186,6 +178,21 @@ pub(super) async fn read_answer(
     }
     answer.body = read_body(&mut reply, cap, overflow, limits).await?;
     Ok(answer)
+}
+
+fn without_body(reply: &Reply) -> Answer {
+    let headers = reply.response.headers();
+    Answer {
+        status: reply.response.status().as_u16(),
+        final_url: reply.url.clone(),
+        hops: reply.hops.clone(),
+        content_type: text(headers, "content-type").map(str::to_owned),
+        content_length: reply.response.content_length(),
+        headers: texts(headers),
+        body: Vec::new(),
+        token_sent: reply.token_sent,
+        tries: 1,
+    }
 }
 
 async fn read_error_body(reply: &mut Reply, cap: u64, limits: Limits) -> Vec<u8> {

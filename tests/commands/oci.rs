@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::buckets::is_read_like_a_directory;
 use super::module_scene::{call, file};
 use super::scene::{HOST, LINUX, Scene};
-use crate::support::archive::{zh, zip};
+use crate::support::archive::{release, zh, zip};
 use crate::support::oci::{OciAuth, TestOci};
 use crate::support::server::Transport;
 use crate::support::{Outcome, ProviderSpec, Reply, TestServer};
@@ -88,6 +88,34 @@ fn opentofu_finds_the_packages_of_the_publisher() {
 fn registry_is_listed_verified_and_read_like_a_directory() {
     let (scene, oci) = scene(["1.0.0", "1.1.0+b1", "1.2.0-Beta1"]);
     is_read_like_a_directory(&scene, &oci.url("m"));
+}
+
+#[test]
+fn provider_of_12_mib_is_written_and_read() {
+    let scene = Scene::of([ProviderSpec::new("acme/net").version("1.0.0").payload_size(12 << 20)]);
+    let oci = TestOci::start(OciAuth::None);
+    let (url, copy) = (oci.url("m"), oci.url("copy"));
+    mirror(&scene, &url, &["--no-cache"]).expect_code(0);
+    mirror(&scene, &copy, &["--no-cache", "--from", &url]).expect_code(0);
+    scene.run(["verify", "--no-cache", "--mirror", &copy]).expect_code(0);
+    scene.root([("acme/net", "1.0.0")]);
+    for command in ["lock", "install"] {
+        scene.run([command, "--no-cache", "--from", &copy]).expect_code(0);
+    }
+}
+
+#[test]
+fn module_of_12_mib_is_written_and_read() {
+    let scene = super::mirror_modules::scene();
+    let mut files = release("large", "1.0.0", "5", 12 << 20);
+    files.push(file("main.tf", "#"));
+    super::mirror_modules::publish(&scene, "acme/large/any", &["1.0.0"], &files);
+    let (oci, address) = (TestOci::start(OciAuth::None), format!("{HOST}/acme/large/any"));
+    scene.cx.run(["mirror", &address, "--to", &oci.url("m")]).expect_code(0);
+    scene.cx.write("main.tf", call("it", &oci.url(&format!("m/modules/{address}"))));
+    scene.run(["install", "--no-cache", "--tool", "tofu", "--modules-only"]).expect_code(0);
+    let installed = ".terraform/modules/it/terraform-provider-large_v1.0.0_x5";
+    assert!(scene.cx.work().join(installed).metadata().unwrap().len() > 12 << 20);
 }
 
 #[test]
