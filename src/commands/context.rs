@@ -6,8 +6,6 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
-use url::{Position, Url};
-
 use crate::address::{DirPattern, Hostname, Platform, ProviderAddr, Tool};
 use crate::auth::Credentials;
 use crate::commands::auth_parts::CredentialsPlaces;
@@ -27,8 +25,8 @@ use crate::config::{
 use crate::document::{FileNames, KnownSigners};
 use crate::failure::ExitCode;
 use crate::http::{
-    AccessRules, AllowedHosts, Client, ClientIdentity, ClientOptions, Login, NoProxy, Purpose,
-    RetryPolicy,
+    AccessRules, AllowedHosts, Client, ClientIdentity, ClientOptions, Login, NoProxy, Proxies,
+    ProxyUrl, Purpose, RetryPolicy, TrustStore,
 };
 use crate::ops::{
     Fetcher, ModuleOrigins, OfferedModules, OpError, PackageSizes, Reporter, SeenSigners,
@@ -290,44 +288,45 @@ impl<'e> Context<'e> {
     }
 
     fn http_with(&self, logins: Vec<Login>, access: AccessRules) -> Result<Client, CommandError> {
-        self.check_proxies()?;
+        let variable = |name| self.environment.non_empty(name);
         Ok(Client::new(ClientOptions {
+            trust_store: TrustStore::new(
+                variable(environment::SSL_CERT_FILE),
+                variable(environment::SSL_CERT_DIR),
+            ),
             ca_files: self.ca_files.clone(),
             client_identity: self.client_identity.clone(),
             logins,
             access: Arc::new(access),
             request_timeout: Some(self.patience.registry_timeout),
             stall_timeout: self.patience.stall_timeout,
-            no_proxy: self.no_proxy(),
+            proxies: self.proxies(),
             is_offline: !self.is_online(),
             ..ClientOptions::default()
         })?)
     }
 
-    /// The HTTP library silently ignores a proxy that it cannot parse, so report it here.
-    fn check_proxies(&self) -> Result<(), CommandError> {
-        let is_set = |name: &&&str| self.environment.non_empty(name).is_some();
-        for name in environment::PROXIES.iter().filter(is_set) {
-            let value = self.environment.non_empty(name).unwrap_or_default();
-            if !is_proxy(value) {
+    /// As in Go, the upper-case variable has precedence, and an invalid value means no proxy.
+    fn proxies(&self) -> Proxies {
+        let variable = |name: &str| {
+            let value = self.environment.non_empty(name);
+            value.or_else(|| self.environment.non_empty(&name.to_lowercase()))
+        };
+        let proxy = |name| {
+            let url = ProxyUrl::parse(variable(name)?);
+            if url.is_none() {
                 // The value may contain a password.
-                let error = format!("the environment variable `{name}` is not a proxy URL");
-                let hint = "set it to a URL such as `http://proxy.example.com:3128`, or unset it";
-                let mut error = ExitCode::Local.error(error).hint(hint);
-                if value.contains('@') {
-                    error =
-                        error.hint("in a login, write `/` as `%2F`, `?` as `%3F` and `#` as `%23`");
-                }
-                return Err(error.into());
+                self.printer.warning(&format!(
+                    "ignoring `{name}`, which is not a URL such as `http://proxy.example.com:3128`"
+                ));
             }
+            url
+        };
+        Proxies {
+            https: proxy(environment::HTTPS_PROXY),
+            http: proxy(environment::HTTP_PROXY),
+            exceptions: NoProxy::parse(variable(environment::NO_PROXY).unwrap_or_default()),
         }
-        Ok(())
-    }
-
-    fn no_proxy(&self) -> NoProxy {
-        let names = [environment::NO_PROXY, environment::NO_PROXY_LOWER_CASE];
-        let mut set = names.into_iter().filter_map(|name| self.environment.non_empty(name));
-        NoProxy::parse(set.next().unwrap_or_default())
     }
 
     pub(super) fn discovery(
@@ -610,16 +609,6 @@ impl Network {
             signers: self.signers.clone(),
         }
     }
-}
-
-/// Whether the HTTP library accepts `text` as a proxy. Without a scheme, it means http.
-fn is_proxy(text: &str) -> bool {
-    let text = if text.contains("://") { text.to_owned() } else { format!("http://{text}") };
-    let known = ["http", "https", "socks4", "socks4a", "socks5", "socks5h"];
-    let url = text.parse::<Url>().ok();
-    // With a later `@`, what seems to be the host is a part of the password.
-    let has_host = |url: &Url| url.has_host() && !url[Position::BeforePath..].contains('@');
-    url.is_some_and(|url| known.contains(&url.scheme()) && has_host(&url))
 }
 
 fn file_names(args: &GlobalArgs, environment: &Environment) -> FileNames {

@@ -63,7 +63,7 @@ pub struct GlobalArgs {
 
     /// Trust these CA certificates in addition to the system's; repeatable
     ///
-    /// To replace the system's certificates, set `SSL_CERT_FILE` or `SSL_CERT_DIR`.
+    /// To replace the system's certificates, set `SSL_CERT_FILE` and `SSL_CERT_DIR`.
     #[arg(long, value_name = "PEM", global = true)]
     pub ca_file: Vec<PathBuf>,
 

@@ -221,12 +221,14 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     ),
     (
         "SSL_CERT_FILE, SSL_CERT_DIR",
-        "CA certificates that replace the system's. Those of `--ca-file` are trusted as well.",
+        "`SSL_CERT_FILE` replaces the system's bundle of CA certificates, and `SSL_CERT_DIR` its directories (separated by colons). \
+         On macOS and Windows, either replaces the system's store. The certificates of `--ca-file` are trusted as well.",
     ),
     (
-        "HTTPS_PROXY, HTTP_PROXY, ALL_PROXY, NO_PROXY, no_proxy",
-        "The proxies to use, and the hosts to reach without one: `example.com` includes its subdomains, `.example.com` and `*.example.com` \
-         mean only the subdomains, `example.com:8443` means one port, and IP addresses and networks work, too. Loopback addresses never use a proxy.",
+        "HTTPS_PROXY, HTTP_PROXY, NO_PROXY",
+        "The proxies to use (`http://`, `https://` or `socks5://`), and the hosts to reach without one: `example.com` includes its subdomains, `.example.com` and `*.example.com` \
+         mean only the subdomains, `example.com:8443` means one port, and IP addresses and networks work, too. Loopback addresses never use a proxy. \
+         The lower-case names count if these are not set.",
     ),
     (
         "NETRC",

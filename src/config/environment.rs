@@ -49,14 +49,24 @@ pub const XDG_DATA_HOME: &str = "XDG_DATA_HOME";
 /// Ignored if empty.
 pub const XDG_DATA_DIRS: &str = "XDG_DATA_DIRS";
 
-/// Proxy settings, which the HTTP library reads itself.
+/// The proxy settings that `git` reads.
 pub const PROXIES: [&str; 6] =
     ["HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy", "ALL_PROXY", "all_proxy"];
 
 /// Hosts that are contacted without a proxy. The lower-case variable is used if this one is unset.
 pub const NO_PROXY: &str = "NO_PROXY";
 
-pub const NO_PROXY_LOWER_CASE: &str = "no_proxy";
+/// The proxy for https requests. The lower-case variable is used if this one is unset or empty.
+pub const HTTPS_PROXY: &str = "HTTPS_PROXY";
+
+/// Like [`HTTPS_PROXY`], for http requests.
+pub const HTTP_PROXY: &str = "HTTP_PROXY";
+
+/// The bundle of CA certificates, instead of the system's. Ignored if empty.
+pub const SSL_CERT_FILE: &str = "SSL_CERT_FILE";
+
+/// The directories with CA certificates, instead of the system's. Ignored if empty.
+pub const SSL_CERT_DIR: &str = "SSL_CERT_DIR";
 
 /// The directory for temporary files on Unix. Ignored if empty or relative.
 pub const TMPDIR: &str = "TMPDIR";

@@ -80,7 +80,7 @@ pub use registry_answer::{
     BadShasum, OfferedVersion, PackageAnswer, ReportedPackage, VersionsAnswer,
 };
 pub use service_path::{NotOnHost, ServicePath};
-pub use service_url::{BadServiceUrl, keeps_secrets, resolve_service_url};
+pub use service_url::{BadServiceUrl, is_loopback, keeps_secrets, resolve_service_url};
 pub use shasums::{FileNames, Shasums, ShasumsError};
 pub use version_document::{ArchiveEntry, VersionDocument};
 pub use wanted_list::{WantedList, WantedVersions, Wants};

@@ -44,13 +44,17 @@ pub fn resolve_service_url(base: &Url, value: &str) -> Result<Url, BadServiceUrl
 
 /// Whether data sent to `url` stays secret: it uses https or leads to this machine.
 pub fn keeps_secrets(url: &Url) -> bool {
-    let is_loopback = match url.host() {
+    url.scheme() == "https" || is_loopback(url)
+}
+
+/// Whether the host of `url` is this machine: a loopback address or `localhost`.
+pub fn is_loopback(url: &Url) -> bool {
+    match url.host() {
         Some(Host::Domain(name)) => name == "localhost",
         Some(Host::Ipv4(address)) => address.is_loopback(),
         Some(Host::Ipv6(address)) => address.is_loopback(),
         None => false,
-    };
-    url.scheme() == "https" || is_loopback
+    }
 }
 
 /// Whether the first segment of `value` has a colon that does not end a scheme. RFC 3986, section
@@ -63,4 +67,24 @@ fn has_colon_without_scheme(value: &str) -> bool {
     let is_scheme = scheme.starts_with(|c: char| c.is_ascii_alphabetic())
         && scheme.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '+' | '-' | '.'));
     !is_scheme
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn secrets_are_kept_over_tls_or_loopback_only() {
+        for (text, may) in [
+            ("https://example.com", true),
+            ("http://example.com", false),
+            ("http://localhost:1", true),
+            ("http://127.9.9.9", true),
+            ("http://[::1]:80", true),
+            ("http://localhost.example.com", false),
+            ("http://10.0.0.1", false),
+        ] {
+            assert_eq!(keeps_secrets(&text.parse().unwrap()), may, "{text}");
+        }
+    }
 }

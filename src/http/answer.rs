@@ -16,7 +16,7 @@ pub struct Answer {
     pub hops: Vec<RedactedUrl>,
     /// The `Content-Type`, as sent.
     pub content_type: Option<String>,
-    /// The `Content-Length`, if sent.
+    /// The `Content-Length`, if sent for a body that is not compressed.
     pub content_length: Option<u64>,
     /// All headers with text values, in the order of the response, with lower-case names.
     pub headers: Vec<(String, String)>,

@@ -19,8 +19,7 @@ pub enum TransportKind {
     UnknownIssuer,
     /// The server's certificate has another problem: expired, wrong host name, ...
     Certificate,
-    /// The server's certificate has an unsupported form: it belongs to an authority, or has no
-    /// names.
+    /// The server's certificate has an unsupported form, such as X.509 version 1.
     UnusualCertificate,
     /// The server requires a client certificate.
     ClientCertificate,
@@ -61,7 +60,7 @@ impl TransportKind {
                 "the server's certificate was issued by an authority that is not trusted"
             }
             Self::Certificate => "the server's certificate is not valid",
-            Self::UnusualCertificate => "the server's certificate is not a server certificate",
+            Self::UnusualCertificate => "the server's certificate has an unsupported form",
             Self::ClientCertificate => "the server requires a client certificate",
             Self::Tls => "the TLS handshake failed",
             Self::ConnectTimeout => "connecting took too long",
@@ -278,7 +277,7 @@ mod tests {
     fn tls_errors_are_sorted() {
         use rustls::{CertificateError, Error, OtherError};
 
-        let webpki_words = || io::Error::other("CaUsedAsEndEntity");
+        let webpki_words = || io::Error::other("UnsupportedCertVersion");
 
         for (error, kind) in [
             (CertificateError::UnknownIssuer, TransportKind::UnknownIssuer),

@@ -1,12 +1,9 @@
 //! The HTTP client, with its connection pools and shared timeouts.
 
-use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use hyper_util::client::proxy::matcher::Matcher;
-use reqwest::ClientBuilder;
 use rustls::ClientConfig;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use url::Url;
@@ -19,7 +16,7 @@ use crate::http::pieces;
 use crate::http::realm;
 use crate::http::roots::{Certificates, LazyCertificates};
 use crate::http::{
-    Access, AccessRules, ClientOptions, HttpError, Login, Proxies, SpecifiedBy, TransportError,
+    Access, AccessRules, ClientOptions, HttpError, Login, ProxyUrl, SpecifiedBy, TransportError,
 };
 use crate::secret::RedactedUrl;
 
@@ -42,8 +39,6 @@ struct Inner {
     /// The shares of running downloads in the memory for all.
     shares: Arc<Semaphore>,
     options: ClientOptions,
-    /// The system's proxies, if enabled.
-    proxies: Option<Matcher>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -56,17 +51,17 @@ enum Protocol {
 }
 
 /// How a request is sent. Each combination has its own connections.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 struct Way {
     access: Access,
-    is_direct: bool,
+    proxy: Option<ProxyUrl>,
 }
 
 #[derive(Debug)]
 pub(super) struct Pool {
     protocol: Protocol,
     certificates: Arc<LazyCertificates>,
-    clients: Mutex<BTreeMap<Way, reqwest::Client>>,
+    clients: Mutex<Vec<(Way, reqwest::Client)>>,
 }
 
 impl Pool {
@@ -76,21 +71,21 @@ impl Pool {
 
     fn client(&self, way: Way, options: &ClientOptions) -> Result<reqwest::Client, HttpError> {
         let mut clients = self.clients.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(client) = clients.get(&way) {
+        if let Some((_, client)) = clients.iter().find(|(known, _)| *known == way) {
             return Ok(client.clone());
         }
-        let built = self.build(way, options, self.certificates.get(options)?).build();
+        let built = self.build(&way, options, self.certificates.get(options)?);
         let client = built.map_err(|error| HttpError::Setup { source: error.into() })?;
-        clients.insert(way, client.clone());
+        clients.push((way, client.clone()));
         Ok(client)
     }
 
     fn build(
         &self,
-        way: Way,
+        way: &Way,
         options: &ClientOptions,
         certificates: Certificates,
-    ) -> ClientBuilder {
+    ) -> reqwest::Result<reqwest::Client> {
         let mut tls: ClientConfig = match way.access {
             Access::Everything => certificates.with_identity,
             Access::HostLogin | Access::Network | Access::Public => certificates.anonymous,
@@ -99,19 +94,18 @@ impl Pool {
             .user_agent(options.user_agent())
             .redirect(reqwest::redirect::Policy::none())
             .connect_timeout(options.connect_timeout);
-        if way.is_direct {
-            builder = builder.no_proxy();
-            if way.access == Access::Public {
-                builder = builder.dns_resolver(PublicResolver);
-            }
-        }
+        builder = match &way.proxy {
+            Some(proxy) => builder.proxy(proxy.to_proxy()?),
+            None if way.access == Access::Public => builder.no_proxy().dns_resolver(PublicResolver),
+            None => builder.no_proxy(),
+        };
         tls.alpn_protocols = vec![b"http/1.1".to_vec()];
         if self.protocol == Protocol::Any {
             tls.alpn_protocols.insert(0, b"h2".to_vec());
         } else {
             builder = builder.http1_only();
         }
-        builder.tls_backend_preconfigured(tls)
+        builder.tls_backend_preconfigured(tls).build()
     }
 }
 
@@ -133,12 +127,11 @@ impl Client {
             budgets: HostBudgets::default(),
             reservations: DiskReservations::default(),
             shares: Arc::new(Semaphore::new(pieces::SHARES)),
-            proxies: (options.proxies == Proxies::System).then(Matcher::from_system),
             options,
         };
         if inner.options.has_own_settings() {
             // Reports invalid ones now rather than at the first request.
-            let way = Way { access: Access::Everything, is_direct: true };
+            let way = Way { access: Access::Everything, proxy: None };
             inner.documents.client(way, &inner.options)?;
         }
         Ok(Self { inner: Arc::new(inner), by: SpecifiedBy::User, receiver: None })
@@ -182,7 +175,7 @@ impl Client {
             return Ok((access, Vec::new()));
         }
         let found = addresses(url).await;
-        if found.is_empty() && !self.has_proxy(url) {
+        if found.is_empty() && self.inner.options.proxies.for_url(url).is_none() {
             return Err(HttpError::Transport {
                 url: RedactedUrl::of(url),
                 tries: 1,
@@ -215,19 +208,7 @@ impl Client {
             return Err(HttpError::SilentHosts { url });
         }
         let (access, _) = self.admit(url, by).await?;
-        // Never use a proxy for loopback addresses: tokens may be sent to them over plain http, and
-        // the proxy could read them.
-        let is_direct =
-            realm::is_loopback(url) || options.no_proxy.names(url) || !self.has_proxy(url);
-        pool.client(Way { access, is_direct }, options)
-    }
-
-    fn has_proxy(&self, url: &Url) -> bool {
-        let is_for = |proxies: &Matcher| {
-            let uri = url.as_str().parse();
-            uri.is_ok_and(|uri| proxies.intercept(&uri).is_some())
-        };
-        self.inner.proxies.as_ref().is_some_and(is_for)
+        pool.client(Way { access, proxy: options.proxies.for_url(url).cloned() }, options)
     }
 
     /// The pool for small responses.
@@ -285,31 +266,5 @@ mod tests {
         let user_agent_suffix = Some("a\nb".to_owned());
         let options = ClientOptions { user_agent_suffix, ..ClientOptions::default() };
         assert!(matches!(Client::new(options), Err(HttpError::Setup { .. })));
-    }
-
-    #[tokio::test]
-    async fn loopback_is_never_asked_through_a_proxy() {
-        let client = Client::new(ClientOptions::default()).unwrap();
-        let mut inner = Arc::into_inner(client.inner).unwrap();
-        inner.proxies = Some(Matcher::builder().all("http://proxy.example:1").build());
-        let inner = Arc::new(inner);
-        let by = SpecifiedBy::User;
-        let client = Client { inner, by, receiver: None };
-        for (text, is_direct) in [
-            ("http://localhost:8080/", true),
-            ("https://127.0.0.1/", true),
-            ("http://[::1]/", true),
-            ("https://example.com/", false),
-            ("http://10.0.0.1/", false),
-        ] {
-            let url = text.parse().unwrap();
-            for pool in [client.documents(), client.packages()] {
-                pool.clients.lock().unwrap().clear();
-                client.client_for(pool, &url, SpecifiedBy::User).await.unwrap();
-                let clients = pool.clients.lock().unwrap();
-                let way = clients.keys().next().unwrap();
-                assert_eq!(way.is_direct, is_direct, "{text}");
-            }
-        }
     }
 }

@@ -24,9 +24,10 @@ use reqwest::header::HeaderMap;
 use reqwest::{Method, Response};
 use url::{Host, Url};
 
+use crate::document::keeps_secrets;
 use crate::http::exchange::{AttemptError, SLOWEST_UPLOAD, receive};
 use crate::http::object_listing::{has_usable_token, without_directories};
-use crate::http::{Client, HttpError, SpecifiedBy, TransportError, TransportKind, realm};
+use crate::http::{Client, HttpError, SpecifiedBy, TransportError, TransportKind};
 use crate::secret::{RedactedUrl, Secret};
 
 /// Only a cloud's own machines have a server for credentials, and it is beside them.
@@ -69,7 +70,7 @@ impl Service {
         let (head, body) = request.into_parts();
         let url = head.uri.to_string().parse::<Url>();
         let url = url.map_err(|error| HttpError::Setup { source: error.into() })?;
-        if !self.allows_http && !realm::may_carry_token(&url) {
+        if !self.allows_http && !keeps_secrets(&url) {
             return Err(HttpError::PlainBucket { url: RedactedUrl::of(&url) }.into());
         }
         let client = &self.client;

@@ -43,13 +43,8 @@ pub enum HttpError {
         /// The actual size. If it is larger than `expected`, reading stopped there.
         got: u64,
     },
-    /// The body is compressed, although no compression was requested.
-    #[error("`{url}` responded with the content encoding `{encoding}`, which was not requested")]
-    ContentEncoding {
-        url: RedactedUrl,
-        /// The encoding, as sent.
-        encoding: String,
-    },
+    #[error("`{url}` responded with the content encoding `gzip`, but the body is not valid gzip")]
+    ContentEncoding { url: RedactedUrl, source: std::io::Error },
     #[error("more than {limit} redirects: {}", chain(hops))]
     TooManyRedirects {
         limit: usize,
@@ -101,11 +96,6 @@ pub enum HttpError {
     /// The key does not match the certificate, or one of them is unusable.
     #[error("cannot use the client certificate `{}` with the key `{}`", certificate.display(), key.display())]
     BadIdentity { certificate: PathBuf, key: PathBuf, source: Box<dyn Error + Send + Sync> },
-    #[error("cannot load the system's CA certificates")]
-    SystemCertificates {
-        /// The first error.
-        source: Box<dyn Error + Send + Sync>,
-    },
     /// The HTTP library rejected the settings.
     #[error("cannot set up the HTTP client")]
     Setup { source: Box<dyn Error + Send + Sync> },
@@ -168,9 +158,6 @@ impl Failure for HttpError {
             Self::InnerNetwork { place, .. } => ExitCode::Remote.hint(allow_hint(place)),
             Self::Offline { .. } => ExitCode::NotFound.into(),
             Self::SilentHosts { .. } => ExitCode::Remote.hint("check your network and proxy"),
-            Self::SystemCertificates { .. } => {
-                ExitCode::Local.hint("check the files in `SSL_CERT_FILE` and `SSL_CERT_DIR`")
-            }
             Self::NoCertificate { .. } | Self::BadCertificate { .. } => ExitCode::Local
                 .hint("`--ca-file` and `--client-cert` need certificates in PEM format"),
             Self::NoPrivateKey { .. } | Self::BadIdentity { .. } => ExitCode::Local
@@ -210,7 +197,7 @@ fn transport_hint(kind: TransportKind) -> Option<&'static str> {
             "use one with `--client-cert PEM` and `--client-key PEM`; a server that you did not name also needs `--allow-host HOST`",
         ),
         TransportKind::UnusualCertificate => Some(
-            "install a certificate on the server that is not a CA certificate; to create a self-signed one, run `openssl req -x509` with `-addext basicConstraints=CA:FALSE`",
+            "the server needs an X.509 version 3 certificate with a `subjectAltName` and without unknown critical extensions",
         ),
         TransportKind::Certificate => {
             Some("check the clock of this machine, and the host name in the certificate")

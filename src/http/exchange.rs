@@ -2,14 +2,17 @@
 
 use std::time::{Duration, SystemTime};
 
+use bytes::Bytes;
 use reqwest::Method;
 use reqwest::header::{
     ACCEPT_ENCODING, AUTHORIZATION, CONTENT_LENGTH, HeaderMap, HeaderValue, LOCATION,
 };
 use url::Url;
 
+use crate::document::keeps_secrets;
 use crate::http::answer::text;
 use crate::http::client::Pool;
+use crate::http::encoding::Gunzip;
 use crate::http::realm;
 use crate::http::retry::{asked_wait, is_passing_status};
 use crate::http::{Client, Content, HttpError, SpecifiedBy, TransportError, TransportKind};
@@ -52,6 +55,43 @@ pub(super) struct Reply {
     pub(super) token_sent: bool,
     /// Who chose the final URL.
     pub(super) by: SpecifiedBy,
+    gunzip: Option<Gunzip>,
+}
+
+impl Reply {
+    /// The response to a request for `url` without a token or redirects.
+    pub(super) fn new(response: reqwest::Response, url: Url, by: SpecifiedBy) -> Self {
+        let gunzip = Gunzip::for_headers(response.headers());
+        Self { hops: vec![RedactedUrl::of(&url)], response, url, token_sent: false, by, gunzip }
+    }
+
+    /// Whether lengths and ranges in the headers refer to compressed bytes.
+    pub(super) fn is_compressed(&self) -> bool {
+        self.gunzip.is_some()
+    }
+
+    /// The length of the decoded body, if it is known in advance.
+    pub(super) fn length(&self) -> Option<u64> {
+        self.response.content_length().filter(|_| !self.is_compressed())
+    }
+
+    /// The next part of the decoded body, which may be empty. Waits for at most `silence`.
+    pub(super) async fn chunk(&mut self, silence: Duration) -> Result<Option<Bytes>, AttemptError> {
+        let next = receive(self.response.chunk(), &self.url, TransportKind::Stalled, silence);
+        let Some(gunzip) = &mut self.gunzip else {
+            return next.await;
+        };
+        let invalid =
+            |source| HttpError::ContentEncoding { url: RedactedUrl::of(&self.url), source };
+        if gunzip.needs_input() {
+            let Some(input) = next.await? else {
+                gunzip.finish().map_err(invalid)?;
+                return Ok(None);
+            };
+            gunzip.feed(input);
+        }
+        Ok(Some(gunzip.step().map_err(invalid)?))
+    }
 }
 
 /// Why an attempt failed.
@@ -150,7 +190,11 @@ pub(super) async fn exchange(
         let limit = client.limits().head + request.time_to_send();
         let response = send(request, &sender, &url, token, limit).await?;
         let Some(target) = redirect(&response, &url, &request.method)? else {
-            return Ok(Reply { response, url, hops, token_sent: token.is_some(), by });
+            return Ok(Reply {
+                hops,
+                token_sent: token.is_some(),
+                ..Reply::new(response, url, by)
+            });
         };
         hops.push(RedactedUrl::of(&target));
         if hops.len() > request.max_redirects + 1 {
@@ -167,7 +211,7 @@ pub(super) async fn exchange(
 }
 
 fn may_send(url: &Url) -> bool {
-    let may = realm::may_carry_token(url);
+    let may = keeps_secrets(url);
     if !may {
         log::warn!("not sending the token for `{}` over plain http", RedactedUrl::of(url));
     }
@@ -202,7 +246,7 @@ async fn send(
     limit: Duration,
 ) -> Result<reqwest::Response, AttemptError> {
     let (method, mut headers) = (request.method.clone(), request.headers.clone());
-    headers.insert(ACCEPT_ENCODING, HeaderValue::from_static("identity"));
+    headers.entry(ACCEPT_ENCODING).or_insert(HeaderValue::from_static("identity"));
     let mut target = url.clone();
     if let Some(token) = token {
         headers.insert(AUTHORIZATION, bearer_header(token)?);
@@ -256,20 +300,6 @@ pub(super) async fn receive<T>(
         Ok(Err(error)) => Err(fault(TransportError::of(&error))),
         Err(_) => Err(fault(TransportError::timeout(kind, limit))),
     }
-}
-
-/// Refuses compressed bodies.
-pub(super) fn refuse_encoding(reply: &Reply) -> Result<(), HttpError> {
-    let values = reply.response.headers().get_all("content-encoding");
-    for value in values {
-        if !value.as_bytes().eq_ignore_ascii_case(b"identity") {
-            return Err(HttpError::ContentEncoding {
-                url: RedactedUrl::of(&reply.url),
-                encoding: String::from_utf8_lossy(value.as_bytes()).escape_debug().to_string(),
-            });
-        }
-    }
-    Ok(())
 }
 
 /// The headers that help with debugging and are not meant for secrets.

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use reqwest::Method;
-use reqwest::header::{ACCEPT, HeaderMap, HeaderName, HeaderValue};
+use reqwest::header::{ACCEPT, ACCEPT_ENCODING, HeaderMap, HeaderName, HeaderValue};
 use url::Url;
 
 use super::login::secrets_of;
 use crate::http::answer::{text, texts};
 use crate::http::client::Limits;
-use crate::http::exchange::{AttemptError, Outgoing, Reply, exchange, receive, refuse_encoding};
+use crate::http::exchange::{AttemptError, Outgoing, Reply, exchange};
 use crate::http::retry::is_passing_status;
 use crate::http::tries::Tries;
 use crate::http::{Answer, Client, Content, HttpError, RetryPolicy, TransportError, TransportKind};
@@ -63,6 +63,9 @@ impl GetRequest<'_> {
 
     fn outgoing(&self, method: Method, content: Content) -> Result<Outgoing<'_>, HttpError> {
         let mut headers = HeaderMap::new();
+        if method == Method::GET {
+            headers.insert(ACCEPT_ENCODING, HeaderValue::from_static("gzip"));
+        }
         if let Some(accept) = self.accept {
             headers.insert(ACCEPT, HeaderValue::from_static(accept));
         }
@@ -164,15 +167,11 @@ pub(super) async fn read_answer(
     limits: Limits,
 ) -> Result<Answer, AttemptError> {
     let mut answer = without_body(&reply);
-    let encoding = refuse_encoding(&reply);
     if !answer.is_success() {
         // Report the status, even if the body is odd, endless or incomplete.
-        if encoding.is_ok() {
-            answer.body = read_error_body(&mut reply, cap, limits).await;
-        }
+        answer.body = read_error_body(&mut reply, cap, limits).await;
         return Ok(answer);
     }
-    encoding?;
     if answer.content_length.is_some_and(|length| length > cap) {
         return Err(HttpError::TooLarge { url: RedactedUrl::of(&reply.url), cap }.into());
     }
@@ -187,7 +186,7 @@ fn without_body(reply: &Reply) -> Answer {
         final_url: reply.url.clone(),
         hops: reply.hops.clone(),
         content_type: text(headers, "content-type").map(str::to_owned),
-        content_length: reply.response.content_length(),
+        content_length: reply.length(),
         headers: texts(headers),
         body: Vec::new(),
         token_sent: reply.token_sent,
@@ -216,8 +215,7 @@ async fn read_body(
     let mut body = Vec::new();
     let ends_with_connection = ends_with_connection(&reply.response);
     loop {
-        let next = reply.response.chunk();
-        let bytes = match receive(next, &reply.url, TransportKind::Stalled, limits.silence).await {
+        let bytes = match reply.chunk(limits.silence).await {
             Ok(Some(bytes)) => bytes,
             Ok(None) => return Ok(body),
             // The parser of the document will notice if it is incomplete.

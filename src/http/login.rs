@@ -5,8 +5,9 @@ use base64::engine::general_purpose::STANDARD;
 use url::Url;
 
 use crate::address::unescape;
+use crate::document::keeps_secrets;
 use crate::http::access::place;
-use crate::http::{Access, Client, Login, realm};
+use crate::http::{Access, Client, Login};
 use crate::secret::Secret;
 
 pub(super) fn has_login(url: &Url) -> bool {
@@ -33,7 +34,7 @@ pub(super) fn secrets_of(url: &Url) -> Vec<Secret> {
 /// send a secret there.
 fn with_login(url: &Url, logins: &[Login], access: Access) -> Url {
     let mut url = url.clone();
-    if has_login(&url) || !realm::may_carry_token(&url) {
+    if has_login(&url) || !keeps_secrets(&url) {
         return url;
     }
     let place = place(&url);

@@ -17,7 +17,7 @@
 //! | endless redirects | refused beyond the limit of the request |
 //! | a package URL with plain http exposes the user's password | passwords follow the same rules as tokens: only to their own host and port, and not after redirects |
 //! | a body larger than memory or disk, announced or not | reading stops at the limit of the request; a download that is announced as larger than the free disk space is not started |
-//! | a compressed body that expands endlessly | nothing is decompressed: compression is not requested, and refused |
+//! | a compressed body that expands endlessly | the limit applies to the decompressed bytes |
 //! | a body that trickles or never ends | timeouts for connecting, for silence, and for whole documents |
 //! | an incomplete body is taken for a complete one | the announced length and the expected size of a package are checked |
 //! | a resumed package combines parts of two different files | resuming requires the exact range and a strong validator with `If-Range`; a partial file from an earlier run is only resumed if the digest is known, and downloaded again if the result does not match it |
@@ -26,6 +26,7 @@
 //! | a URL in a message or log exposes a signed query | only [`RedactedUrl`](crate::secret::RedactedUrl) is printed |
 
 mod access;
+mod algorithms;
 mod answer;
 mod cause;
 mod client;
@@ -34,6 +35,7 @@ mod content;
 mod disk_reservation;
 mod download;
 mod driver;
+mod encoding;
 mod error;
 mod exchange;
 mod get;
@@ -46,6 +48,7 @@ mod object_listing;
 mod options;
 mod pieces;
 mod post;
+mod proxy;
 mod realm;
 mod resume;
 mod retry;
@@ -56,6 +59,8 @@ mod size;
 mod tests;
 mod transfer;
 mod tries;
+mod trust_store;
+mod verifier;
 mod watch;
 
 pub use access::{Access, AccessRules, AllowedHosts, Purpose, SpecifiedBy, place as place_of};
@@ -71,10 +76,12 @@ pub use get::{GetRequest, Overflow};
 pub use login::set_login;
 pub use memo::Memo;
 pub use no_proxy::NoProxy;
-pub use options::{ClientIdentity, ClientOptions, Login, Proxies};
+pub use options::{ClientIdentity, ClientOptions, Login};
 pub use pieces::Origin;
 pub use post::PostRequest;
-pub use realm::{is_same as is_same_realm, may_carry_token};
+pub use proxy::{Proxies, ProxyUrl};
+pub use realm::is_same as is_same_realm;
 pub use reqwest::Method;
 pub use retry::RetryPolicy;
+pub use trust_store::TrustStore;
 pub use watch::Watch;

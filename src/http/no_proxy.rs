@@ -1,6 +1,4 @@
 //! The hosts to reach without a proxy, according to `NO_PROXY` as the tools read it.
-//!
-//! The HTTP library also reads this variable, but supports neither ports nor `*.example.com`.
 
 use std::net::IpAddr;
 
@@ -49,6 +47,7 @@ fn exception(text: &str) -> Option<Exception> {
         return Some(Exception { host, port: None });
     }
     let (host, port) = match text.rsplit_once(':') {
+        Some((host, "")) => (host, None),
         Some((host, port)) => (host, Some(port.parse().ok()?)),
         None => (text, None),
     };
@@ -72,7 +71,7 @@ fn address(text: &str) -> Option<Pattern> {
 }
 
 fn name(text: &str) -> Option<Pattern> {
-    let text = text.to_ascii_lowercase();
+    let text = idna::domain_to_ascii(text).unwrap_or_else(|_| text.to_ascii_lowercase());
     match text.strip_prefix('*').unwrap_or(&text) {
         "" => text.starts_with('*').then_some(Pattern::Every),
         below if below.starts_with('.') => Some(Pattern::Below(below.to_owned())),
@@ -135,6 +134,7 @@ mod tests {
             ("example.com:8443", "https://example.com/", false),
             ("example.com:443", "https://example.com/", true),
             ("example.com:x", "https://example.com/", false),
+            (".bücher.example", "https://a.xn--bcher-kva.example/", true),
             ("10.1.2.3", "http://10.1.2.3/", true),
             ("10.0.0.0/8", "http://10.1.2.3/", true),
             ("10.0.0.0/8", "http://11.1.2.3/", false),

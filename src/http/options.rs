@@ -4,18 +4,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::http::{AccessRules, NoProxy};
+use crate::http::{AccessRules, Proxies, TrustStore};
 use crate::secret::Secret;
-
-/// Whether to use proxies. Loopback addresses never use one.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Proxies {
-    /// `HTTPS_PROXY`, `HTTP_PROXY`, `ALL_PROXY` and `NO_PROXY`, or else the system settings.
-    #[default]
-    System,
-    /// Connect directly to every host.
-    None,
-}
 
 /// A client certificate and its private key.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -36,6 +26,7 @@ pub struct Login {
 
 #[derive(Debug, Clone)]
 pub struct ClientOptions {
+    pub trust_store: TrustStore,
     /// PEM files with CA certificates to trust in addition to the system's (`--ca-file`).
     pub ca_files: Vec<PathBuf>,
     /// The certificate for servers that ask for one (`--client-cert`, `--client-key`).
@@ -55,8 +46,6 @@ pub struct ClientOptions {
     /// Appended to `provender/VERSION` in the `User-Agent` header, after a space.
     pub user_agent_suffix: Option<String>,
     pub proxies: Proxies,
-    /// The hosts to reach without a proxy (`NO_PROXY`).
-    pub no_proxy: NoProxy,
     /// What requests may use, depending on who chose their URL.
     pub access: Arc<AccessRules>,
     /// Makes every request fail without sending it (`--offline`).
@@ -67,6 +56,7 @@ impl Default for ClientOptions {
     /// The same timeouts as the tools, where these have one (facts/providers 1.19, 1.20).
     fn default() -> Self {
         Self {
+            trust_store: TrustStore::new(None, None),
             ca_files: Vec::new(),
             client_identity: None,
             logins: Vec::new(),
@@ -75,8 +65,7 @@ impl Default for ClientOptions {
             slow_after: Duration::from_secs(2),
             request_timeout: Some(Duration::from_secs(10)),
             user_agent_suffix: None,
-            proxies: Proxies::System,
-            no_proxy: NoProxy::default(),
+            proxies: Proxies::default(),
             access: Arc::default(),
             is_offline: false,
         }

@@ -27,11 +27,11 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::JoinHandle;
 use url::Url;
 
-use crate::http::exchange::{AttemptError, Outgoing, Reply, exchange, receive, refuse_encoding};
+use crate::http::exchange::{AttemptError, Outgoing, Reply, exchange};
 use crate::http::host_budget::HostBudget;
 use crate::http::resume::{ContentRange, Validator};
 use crate::http::watch::Watch;
-use crate::http::{Client, TransportError, TransportKind};
+use crate::http::{Client, TransportError};
 use crate::secret::{RedactedUrl, Secret};
 
 /// Large enough that the time between two requests hardly counts.
@@ -105,10 +105,10 @@ impl Origin {
         let bearer = self.bearer.as_ref();
         let outgoing = Outgoing::get(&self.url, headers, bearer, 0);
         let reply = exchange(&self.client, self.client.packages(), &outgoing).await?;
-        refuse_encoding(&reply)?;
         let headers = reply.response.headers();
         let (first, last, total) = (range.start, range.end - 1, Some(self.total));
         let is_piece = reply.response.status() == 206
+            && !reply.is_compressed()
             && ContentRange::of(headers) == Some(ContentRange { first, last, total })
             && self.validator.fits(headers);
         if is_piece { self.read(reply, range.end - range.start).await } else { Err(self.refused()) }
@@ -119,8 +119,7 @@ impl Origin {
         let mut watch = Watch::start(0);
         let mut piece = BytesMut::with_capacity(usize::try_from(size).unwrap_or_default());
         loop {
-            let next = reply.response.chunk();
-            let part = receive(next, &self.url, TransportKind::Stalled, silence).await?;
+            let part = reply.chunk(silence).await?;
             piece.extend_from_slice(part.as_deref().unwrap_or_default());
             let come = piece.len() as u64;
             if come > size || watch.is_trickle(come, silence) || part.is_none() && come < size {

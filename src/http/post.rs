@@ -43,8 +43,7 @@ impl Client {
                 .send();
             let url = request.url.clone();
             let response = receive(sending, &url, TransportKind::Stalled, limits.head).await?;
-            let (hops, by) = (vec![RedactedUrl::of(&request.url)], self.by());
-            let reply = Reply { hops, response, url, token_sent: false, by };
+            let reply = Reply::new(response, url, self.by());
             read_answer(reply, request.cap, Overflow::Refuse, limits).await
         };
         let answer = within(self.request_timeout(), &request.url, work).await;

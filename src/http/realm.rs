@@ -1,6 +1,6 @@
 //! Decides which hosts may receive a token, and which redirects to follow.
 
-use url::{Host, Url};
+use url::Url;
 
 use crate::http::HttpError;
 use crate::secret::RedactedUrl;
@@ -8,21 +8,6 @@ use crate::secret::RedactedUrl;
 /// Whether both URLs have exactly the same scheme, host and port.
 pub fn is_same(one: &Url, other: &Url) -> bool {
     one.origin() == other.origin()
-}
-
-/// Whether a token may be sent to `url`: only over TLS, or within this machine.
-pub fn may_carry_token(url: &Url) -> bool {
-    url.scheme() == "https" || is_loopback(url)
-}
-
-/// Whether the host of `url` is this machine: a loopback address or `localhost`.
-pub(super) fn is_loopback(url: &Url) -> bool {
-    match url.host() {
-        Some(Host::Domain(name)) => name == "localhost",
-        Some(Host::Ipv4(address)) => address.is_loopback(),
-        Some(Host::Ipv6(address)) => address.is_loopback(),
-        None => false,
-    }
 }
 
 /// Checks that `url` uses http or https.
@@ -65,21 +50,6 @@ mod tests {
             ("https://example.com.evil.test", false),
         ] {
             assert_eq!(is_same(&base, &url(other)), same, "{other}");
-        }
-    }
-
-    #[test]
-    fn token_travels_over_tls_or_loopback_only() {
-        for (text, may) in [
-            ("https://example.com", true),
-            ("http://example.com", false),
-            ("http://localhost:1", true),
-            ("http://127.9.9.9", true),
-            ("http://[::1]:80", true),
-            ("http://localhost.example.com", false),
-            ("http://10.0.0.1", false),
-        ] {
-            assert_eq!(may_carry_token(&url(text)), may, "{text}");
         }
     }
 

@@ -1,20 +1,18 @@
 //! TLS certificates: the trusted authorities of the system and `--ca-file`, and the client
 //! certificate.
 
-use std::error::Error;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use rustls::{ClientConfig, RootCertStore};
-use rustls_native_certs::{CertificateResult, ErrorKind};
+use rustls::ClientConfig;
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 
-use crate::disk::{DiskError, read_capped};
+use crate::disk::read_capped;
+use crate::http::algorithms::provider;
+use crate::http::trust_store::CA_FILE_CAP;
+use crate::http::verifier::Verifier;
 use crate::http::{ClientIdentity, ClientOptions, HttpError};
-
-/// Large enough for any bundle of CA certificates.
-const CA_FILE_CAP: u64 = 16 << 20;
 
 /// The certificates, loaded for the first request. That takes longer than a whole run without one.
 #[derive(Debug, Default)]
@@ -39,45 +37,45 @@ pub(super) struct Certificates {
 }
 
 impl Certificates {
-    /// Trusts the system's certificates, or those in `SSL_CERT_FILE` and `SSL_CERT_DIR` instead,
-    /// and the user's CA files.
+    /// Trusts the system's certificates and the user's CA files.
     fn load(options: &ClientOptions) -> Result<Self, HttpError> {
-        let roots = Arc::new(roots(&options.ca_files)?);
-        let anonymous = config(&roots, None)?;
+        let verifier = Arc::new(verifier(options)?);
+        let anonymous = config(&verifier, None)?;
         let with_identity = match &options.client_identity {
-            Some(identity) => config(&roots, Some(identity))?,
+            Some(identity) => config(&verifier, Some(identity))?,
             None => anonymous.clone(),
         };
         Ok(Self { with_identity, anonymous })
     }
 }
 
-fn roots(ca_files: &[PathBuf]) -> Result<RootCertStore, HttpError> {
-    let mut roots = RootCertStore::empty();
-    let system = system_certificates(rustls_native_certs::load_native_certs())?;
-    // Some systems have invalid certificates that other libraries ignore. Use the valid ones.
-    let (_, unusable) = roots.add_parsable_certificates(system);
-    if unusable > 0 {
-        log::debug!("ignoring {unusable} invalid CA certificates of the system");
+fn verifier(options: &ClientOptions) -> Result<Verifier, HttpError> {
+    let mut verifier = Verifier::new(provider().signature_verification_algorithms);
+    for certificate in options.trust_store.certificates() {
+        if let Err(error) = verifier.trust(certificate) {
+            log::debug!("skipping a CA certificate of the system: {error}");
+        }
     }
-    for path in ca_files {
-        add_file(&mut roots, path)?;
+    for path in &options.ca_files {
+        add_file(&mut verifier, path)?;
     }
-    if roots.is_empty() {
-        log::warn!("the system has no CA certificates, so all https requests will fail");
+    if verifier.count() == 0 {
+        log::warn!(
+            "found no CA certificates; install the system's, or check `SSL_CERT_FILE` and `SSL_CERT_DIR`"
+        );
     }
-    Ok(roots)
+    Ok(verifier)
 }
 
 fn config(
-    roots: &Arc<RootCertStore>,
+    verifier: &Arc<Verifier>,
     identity: Option<&ClientIdentity>,
 ) -> Result<ClientConfig, HttpError> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let config = ClientConfig::builder_with_provider(provider)
+    let config = ClientConfig::builder_with_provider(Arc::new(provider()))
         .with_safe_default_protocol_versions()
         .map_err(|error| HttpError::Setup { source: error.into() })?
-        .with_root_certificates(Arc::clone(roots));
+        .dangerous()
+        .with_custom_certificate_verifier(Arc::<Verifier>::clone(verifier));
     let Some(identity) = identity else {
         return Ok(config.with_no_client_auth());
     };
@@ -109,36 +107,9 @@ fn private_key(path: &Path) -> Result<PrivateKeyDer<'static>, HttpError> {
         .map_err(|_| HttpError::NoPrivateKey { path: path.to_owned() })
 }
 
-/// If some of the system's files are unreadable, logs a warning. If no certificate can be read,
-/// returns an error.
-fn system_certificates(
-    loaded: CertificateResult,
-) -> Result<Vec<CertificateDer<'static>>, HttpError> {
-    let mut errors = loaded.errors.into_iter();
-    if loaded.certs.is_empty()
-        && let Some(first) = errors.next()
-    {
-        return Err(HttpError::SystemCertificates { source: cause(first.kind) });
-    }
-    for error in errors {
-        log::warn!("ignoring some of the system's CA certificates: {error}");
-    }
-    Ok(loaded.certs)
-}
-
-/// The cause without the text that it repeats from its own source.
-fn cause(kind: ErrorKind) -> Box<dyn Error + Send + Sync> {
-    match kind {
-        ErrorKind::Io { inner, path } => Box::new(DiskError::on("read", &path)(inner)),
-        ErrorKind::Os(error) => error,
-        ErrorKind::Pem(error) => Box::new(error),
-        other => format!("{other:?}").into(),
-    }
-}
-
-fn add_file(roots: &mut RootCertStore, path: &Path) -> Result<(), HttpError> {
+fn add_file(verifier: &mut Verifier, path: &Path) -> Result<(), HttpError> {
     for certificate in certificates(path)? {
-        roots.add(certificate).map_err(|error| HttpError::BadCertificate {
+        verifier.trust(certificate).map_err(|error| HttpError::BadCertificate {
             path: path.to_owned(),
             source: error.into(),
         })?;
@@ -151,29 +122,22 @@ mod tests {
     use super::*;
     use crate::failure::{ExitCode, Failure};
 
-    #[test]
-    fn unreadable_system_certificates_name_the_file() {
-        let path = Path::new("no/such/bundle.pem");
-        let loaded = rustls_native_certs::load_certs_from_paths(Some(path), None);
-        let error = system_certificates(loaded).unwrap_err();
-        assert_eq!(error.to_string(), "cannot load the system's CA certificates");
-        assert_eq!(error.source().unwrap().to_string(), "cannot read `no/such/bundle.pem`");
-        assert_eq!(error.exit_code(), ExitCode::Local);
-        assert!(error.hints()[0].contains("SSL_CERT_FILE"));
+    fn empty() -> Verifier {
+        Verifier::new(provider().signature_verification_algorithms)
     }
 
     #[test]
     fn refuses_ca_file_without_usable_certificates() {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("ca.pem");
-        let mut roots = RootCertStore::empty();
+        let mut roots = empty();
         assert!(matches!(add_file(&mut roots, &path), Err(HttpError::Disk(_))));
         std::fs::write(&path, "no PEM at all").unwrap();
         assert!(matches!(add_file(&mut roots, &path), Err(HttpError::NoCertificate { .. })));
         let garbage = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
         std::fs::write(&path, garbage).unwrap();
         assert!(matches!(add_file(&mut roots, &path), Err(HttpError::BadCertificate { .. })));
-        assert!(roots.is_empty());
+        assert_eq!(roots.count(), 0);
     }
 
     #[test]
@@ -185,9 +149,9 @@ mod tests {
             rcgen::generate_simple_self_signed(names).unwrap().cert.pem()
         };
         std::fs::write(&path, format!("comment\n{}\n{}", pem("a.test"), pem("b.test"))).unwrap();
-        let mut roots = RootCertStore::empty();
+        let mut roots = empty();
         add_file(&mut roots, &path).unwrap();
-        assert_eq!(roots.len(), 2);
+        assert_eq!(roots.count(), 2);
     }
 
     #[test]
@@ -207,7 +171,7 @@ mod tests {
         let built = |certificate: &Path, key: &Path| {
             let identity =
                 ClientIdentity { certificate: certificate.to_owned(), key: key.to_owned() };
-            config(&Arc::new(RootCertStore::empty()), Some(&identity)).map(drop)
+            config(&Arc::new(empty()), Some(&identity)).map(drop)
         };
         assert!(built(&certificate, &key).is_ok());
         let error = built(&certificate, &other_key).unwrap_err();

@@ -10,16 +10,14 @@ use url::Url;
 use crate::disk::TempFile;
 use crate::http::answer::text;
 use crate::http::disk_reservation::DiskReservation;
-use crate::http::exchange::{AttemptError, Outgoing, Reply, exchange, receive, refuse_encoding};
+use crate::http::exchange::{AttemptError, Outgoing, Reply, exchange};
 use crate::http::host_budget::Admission;
 use crate::http::pieces::{Origin, Pieces};
 use crate::http::resume::{ContentRange, Validator, ask_rest};
 use crate::http::sink::Sink;
 use crate::http::tries::Tries;
 use crate::http::watch::Watch;
-use crate::http::{
-    Client, DownloadRequest, Downloaded, HttpError, Progress, TransportError, TransportKind,
-};
+use crate::http::{Client, DownloadRequest, Downloaded, HttpError, Progress, TransportError};
 use crate::secret::RedactedUrl;
 
 /// An attempt that gets this many bytes further does not count as a retry. This way, a large
@@ -231,11 +229,10 @@ impl<'a> Transfer<'a> {
 
     /// Processes the headers of a response with the whole package.
     async fn begin(&mut self, reply: &Reply) -> Result<(), AttemptError> {
-        refuse_encoding(reply)?;
         self.start_over().await?;
         let headers = reply.response.headers();
-        self.total = reply.response.content_length();
-        self.validator = Validator::of(headers);
+        self.total = reply.length();
+        self.validator = Validator::of(headers).filter(|_| !reply.is_compressed());
         self.content_type = text(headers, "content-type").map(str::to_owned);
         self.final_url = reply.url.clone();
         if let Some(total) = self.total {
@@ -259,7 +256,6 @@ impl<'a> Transfer<'a> {
 
     /// Processes the headers of a response with the rest of a package.
     fn resume(&mut self, reply: &Reply) -> Result<(), AttemptError> {
-        refuse_encoding(reply)?;
         let headers = reply.response.headers();
         let total = self.total.or(self.request.expected_size);
         let range = ContentRange::of(headers).filter(|range| range.continues(self.offset, total));
@@ -268,7 +264,7 @@ impl<'a> Transfer<'a> {
             None => self.is_inherited,
         };
         match range {
-            Some(range) if is_same => {
+            Some(range) if is_same && !reply.is_compressed() => {
                 log::info!("resuming `{}` at byte {}", RedactedUrl::of(&reply.url), self.offset);
                 self.is_pieced = true;
                 let total = range.last + 1;
@@ -297,9 +293,7 @@ impl<'a> Transfer<'a> {
         let mut watch = Watch::start(self.offset);
         let mut ahead: Option<Pieces> = None;
         loop {
-            let next = reply.response.chunk();
-            let next = receive(next, &reply.url, TransportKind::Stalled, silence).await?;
-            let Some(mut bytes) = next else { return Ok(None) };
+            let Some(mut bytes) = reply.chunk(silence).await? else { return Ok(None) };
             if let Some(pieces) = ahead.take_if(|it| it.distance(self.offset) <= bytes.len()) {
                 if pieces.have_arrived() {
                     bytes.truncate(pieces.distance(self.offset));

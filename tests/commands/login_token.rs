@@ -180,12 +180,10 @@ fn wait_for_another_edit_can_be_interrupted() {
 }
 
 #[test]
-fn proxy_that_is_none_is_told_and_not_shown() {
+fn invalid_proxy_is_ignored_with_a_warning_that_does_not_show_it() {
     let mut scene = LoginScene::new();
-    for odd in ["http://[bad", "ftp://u:hunter2@proxy.example:21", "u:a@hunter2/b@h:1"] {
-        scene.cx.env("HTTPS_PROXY", odd);
-        let outcome = scene.mirror().expect_code(1);
-        let told = outcome.stderr.contains("`HTTPS_PROXY` is not a proxy URL");
-        assert!(told && !outcome.stderr.contains("hunter2"), "{outcome}");
-    }
+    scene.cx.env("HTTPS_PROXY", "http://u:hunter2@[bad");
+    let outcome = scene.run(["auth", "status"]);
+    let is_reported = outcome.stderr.contains("warning: ignoring `HTTPS_PROXY`");
+    assert!(is_reported && !outcome.stderr.contains("hunter2"), "{outcome}");
 }

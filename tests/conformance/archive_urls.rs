@@ -6,7 +6,7 @@ use std::io::Write as _;
 use std::sync::Arc;
 
 use provender::address::Tool;
-use provender::http::{Client, ClientOptions, Proxies};
+use provender::http::{Client, ClientOptions};
 use provender::ops::{Action, ModuleOrigins, OfferedModules};
 use serde_json::Value;
 
@@ -41,8 +41,7 @@ fn archive(case: &Value) -> Result<(), String> {
     let root = tempfile::tempdir().unwrap();
     let call = format!("module \"m\" {{\n  source = \"{}\"\n}}\n", filled(text(case, "url")));
     std::fs::write(root.path().join("main.tf"), call).unwrap();
-    let http =
-        Client::new(ClientOptions { proxies: Proxies::None, ..ClientOptions::default() }).unwrap();
+    let http = Client::new(ClientOptions::default()).unwrap();
     let origins = ModuleOrigins {
         registry: None,
         getter: getter(&http, Tool::Terraform),

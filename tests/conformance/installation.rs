@@ -8,7 +8,7 @@ use std::time::Duration;
 use provender::address::{ProviderAddr, Tool};
 use provender::config::{Environment, RootModule, ToolChoice};
 use provender::document::Locks;
-use provender::http::{Client, ClientOptions, Proxies, RetryPolicy};
+use provender::http::{Client, ClientOptions, RetryPolicy};
 use provender::ops::{
     Fetcher, InstallTreeRequest, Kinds, LockMode, ModuleOrigins, OpError, PackageSizes,
     SeenSigners, SignaturePolicy, SilentReporter, SourcedRoot, Summary, install_tree,
@@ -39,7 +39,6 @@ pub(super) struct Installed {
 pub(super) fn client(server: Option<&TestServer>) -> Client {
     let client = Client::new(ClientOptions {
         ca_files: server.map(|server| server.ca_file().to_owned()).into_iter().collect(),
-        proxies: Proxies::None,
         ..ClientOptions::default()
     });
     client.expect("the test authority can be trusted")

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use provender::address::Tool;
 use provender::config::{Environment, RootModule, ToolChoice};
-use provender::http::{Client, ClientOptions, Proxies, RetryPolicy};
+use provender::http::{Client, ClientOptions, RetryPolicy};
 use provender::ops::{
     Action, Fetcher, Kinds, ModuleOrigins, OfferedModules, PackageSizes, SeenSigners,
     SignaturePolicy, SilentReporter, Summary,
@@ -150,7 +150,6 @@ fn credentials(case: &Value, server: &TestServer) -> Vec<(String, String)> {
 fn client(server: &TestServer) -> Client {
     Client::new(ClientOptions {
         ca_files: vec![server.ca_file().to_owned()],
-        proxies: Proxies::None,
         ..ClientOptions::default()
     })
     .unwrap()

@@ -7,7 +7,7 @@ use std::time::Duration;
 use provender::address::{Hostname, ProviderAddr, Tool};
 use provender::auth::Credentials;
 use provender::config::{CliConfig, Environment};
-use provender::http::{Client, ClientOptions, Proxies, RetryPolicy};
+use provender::http::{Client, ClientOptions, RetryPolicy};
 use provender::registry::{DiscoveryClient, ProviderRegistryClient};
 use serde_json::Value;
 use tokio::runtime::Runtime;
@@ -36,7 +36,6 @@ impl Clients {
         assert_eq!(config.warnings, [], "the CLI configuration of the test");
         let http = Client::new(ClientOptions {
             ca_files: vec![server.ca_file().to_owned()],
-            proxies: Proxies::None,
             ..ClientOptions::default()
         });
         Self {

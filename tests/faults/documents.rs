@@ -63,12 +63,12 @@ fn slow_answers_have_a_limit_in_all() {
 }
 
 #[test]
-fn encoded_answers_are_refused() {
-    let bomb = Fault::GzipBomb { inflated: 8 << 20 };
+fn compressed_responses_end_at_the_size_limit() {
+    let bomb = Fault::GzipBomb { inflated: 32 << 20 };
     let ends = Ends::Badly {
         code: 13,
-        says: "responded with the content encoding `gzip`",
-        advises: "a proxy is misconfigured",
+        says: "sends more than the allowed",
+        advises: "the server is misconfigured",
     };
     run_in(&everywhere("gzip", When::Always, &bomb, ends), &patient);
 }

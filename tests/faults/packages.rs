@@ -182,17 +182,6 @@ fn wait_that_a_server_asks_for_is_kept() {
 }
 
 #[test]
-fn encoded_package_is_refused() {
-    let refused = Ends::Badly {
-        code: 13,
-        says: "responded with the content encoding `gzip`",
-        advises: "a proxy is misconfigured",
-    };
-    let bomb = Fault::GzipBomb { inflated: 8 << 20 };
-    run(&[case("gzip", ARCHIVE, When::Always, bomb, refused)]);
-}
-
-#[test]
 fn body_that_ends_with_the_connection_is_whole_if_its_digest_is_right() {
     let whole = || Fault::Unannounced { after: usize::MAX };
     run(&[

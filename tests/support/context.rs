@@ -56,6 +56,7 @@ impl TestContext {
         self.env("TMPDIR", self.path("tmp"));
         self.env("PROVENDER_CACHE_DIR", self.path("cache"));
         self.env("SSL_CERT_FILE", ca);
+        self.env("SSL_CERT_DIR", self.path("no-certificates"));
         self.env("GIT_CONFIG_NOSYSTEM", "1");
         self.env("CHECKPOINT_DISABLE", "1");
         self.env("PATH", self.search_path());

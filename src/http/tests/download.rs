@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use sha2::{Digest, Sha256};
 
-use super::server::{Reaction, Server, client, hasty, options};
+use super::server::{Reaction, Server, client, gzip, hasty, options};
 use crate::disk::{RootedPath, TempFile};
 use crate::failure::{ExitCode, Failure};
 use crate::hash::Sha256Digest;
@@ -314,11 +314,16 @@ async fn short_package_without_announced_length_is_tried_again() {
 }
 
 #[tokio::test]
-async fn refuses_content_encoding() {
+async fn package_that_the_server_compresses_is_decoded_within_the_cap() {
+    let body: Vec<u8> = (0..200_000u32).flat_map(u32::to_le_bytes).collect();
+    let sent = gzip(&body);
     let server =
-        Server::start(|_, _| Reaction::answer(200, &["Content-Encoding: gzip"], BODY)).await;
-    let error = run(&request(&server, 0)).await.unwrap_err();
-    assert!(matches!(error, HttpError::ContentEncoding { .. }), "{error}");
+        Server::start(move |_, _| Reaction::answer(200, &["Content-Encoding: gzip"], &sent)).await;
+    let size = body.len() as u64;
+    let fitting = DownloadRequest { cap: size, expected_size: Some(size), ..request(&server, 0) };
+    assert_arrives(&fitting, &body).await;
+    let error = run(&DownloadRequest { cap: size - 1, ..request(&server, 0) }).await.unwrap_err();
+    assert!(matches!(error, HttpError::TooLarge { .. }), "{error}");
 }
 
 #[tokio::test]

@@ -2,10 +2,14 @@
 
 use std::time::Duration;
 
-use super::server::{Reaction, Server, client, options};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+
+use super::server::{Reaction, Server, client, gzip, options};
 use crate::failure::{ExitCode, Failure};
 use crate::http::{
-    Client, ClientOptions, GetRequest, HttpError, Overflow, PostRequest, TransportKind,
+    Client, ClientOptions, GetRequest, HttpError, Overflow, PostRequest, Proxies, ProxyUrl,
+    TransportKind,
 };
 
 const CAP: u64 = 10;
@@ -30,7 +34,7 @@ async fn answer_has_status_headers_and_body() {
     for line in [
         "get /a?b=c http/1.1\r\n",
         "\r\naccept: application/json\r\n",
-        "\r\naccept-encoding: identity\r\n",
+        "\r\naccept-encoding: gzip\r\n",
         "\r\nx-terraform-version: 1.2.3\r\n",
         concat!("\r\nuser-agent: provender/", env!("CARGO_PKG_VERSION"), "\r\n"),
     ] {
@@ -91,29 +95,33 @@ async fn error_status_is_not_hidden_by_its_body() {
 }
 
 #[tokio::test]
-async fn refuses_content_encoding() {
-    let server = Server::start(|number, _| match number {
-        0 => Reaction::answer(200, &["Content-Encoding: identity"], "plain"),
-        _ => Reaction::answer(200, &["Content-Encoding: gzip"], "bomb"),
-    })
-    .await;
-    let request = GetRequest::new(server.url("/"), CAP);
-    assert_eq!(client().get(&request).await.unwrap().body, b"plain");
-    let error = client().get(&request).await.unwrap_err();
-    assert!(
-        matches!(&error, HttpError::ContentEncoding { encoding, .. } if encoding == "gzip"),
-        "{error}"
-    );
+async fn gzip_is_decoded_and_other_encodings_are_ignored() {
+    for (encoding, sent, body) in [
+        ("GZIP", gzip(b"plain"), "plain"),
+        ("gzip", [gzip(b"two "), gzip(b"parts")].concat(), "two parts"),
+        ("gzip", Vec::new(), ""),
+        ("identity", b"plain".to_vec(), "plain"),
+        ("aws-chunked", b"plain".to_vec(), "plain"),
+    ] {
+        let header = format!("Content-Encoding: {encoding}");
+        let server = Server::start(move |_, _| Reaction::answer(200, &[&header], &sent)).await;
+        let answer = client().get(&GetRequest::new(server.url("/"), CAP)).await.unwrap();
+        assert_eq!(answer.body, body.as_bytes(), "{encoding}");
+    }
 }
 
 #[tokio::test]
-async fn token_that_a_header_repeats_is_masked() {
-    let server =
-        Server::start(|_, _| Reaction::answer(200, &["Content-Encoding: s3cret"], "")).await;
-    let token = crate::secret::Secret::new("s3cret");
-    let request = GetRequest { bearer: Some(&token), ..GetRequest::new(server.url("/"), CAP) };
-    let error = client().get(&request).await.unwrap_err().to_string();
-    assert!(error.contains("***") && !error.contains("s3cret"), "{error}");
+async fn refuses_gzip_that_is_incomplete_or_expands_beyond_the_cap() {
+    let server = Server::start(|number, _| {
+        let body = if number == 0 { gzip(b"plain")[..15].to_vec() } else { gzip(&[0; 9999]) };
+        Reaction::answer(200, &["Content-Encoding: gzip"], body)
+    })
+    .await;
+    let request = GetRequest::new(server.url("/"), 999);
+    let error = client().get(&request).await.unwrap_err();
+    assert!(matches!(error, HttpError::ContentEncoding { .. }), "{error}");
+    let error = client().get(&request).await.unwrap_err();
+    assert!(matches!(error, HttpError::TooLarge { .. }), "{error}");
 }
 
 #[tokio::test]
@@ -213,4 +221,16 @@ async fn error_that_repeats_a_password_does_not_show_it() {
     crate::http::set_login(&mut url, "u", &crate::secret::Secret::new("p@w"));
     let answer = client().get(&GetRequest::new(url, 100)).await.unwrap();
     assert_eq!(String::from_utf8_lossy(&answer.body), "bad *** in Basic ***");
+}
+
+#[tokio::test]
+async fn proxy_gets_the_request_and_its_login_as_written() {
+    let proxy = Server::start(|_, _| Reaction::answer(200, &[], "ok")).await;
+    let address = format!("jo:p@ss/w%41@127.0.0.1:{}", proxy.url("").port().unwrap());
+    let proxies = Proxies { http: ProxyUrl::parse(&address), ..Proxies::default() };
+    let client = Client::new(ClientOptions { proxies, ..options() }).unwrap();
+    client.get(&GetRequest::new("http://a.invalid/x".parse().unwrap(), CAP)).await.unwrap();
+    let sent = &proxy.requests()[0];
+    let login = format!("proxy-authorization: basic {}", STANDARD.encode("jo:p@ss/wA"));
+    assert!(sent.starts_with("get http://a.invalid/x ") && sent.contains(&login.to_lowercase()));
 }

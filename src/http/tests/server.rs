@@ -10,7 +10,7 @@ use tokio::sync::Semaphore;
 use tokio_rustls::TlsAcceptor;
 use url::Url;
 
-use crate::http::{Client, ClientOptions, Proxies, RetryPolicy};
+use crate::http::{Client, ClientOptions, RetryPolicy};
 
 /// The response to one request. The connection is closed afterwards.
 pub(super) struct Reaction {
@@ -186,13 +186,12 @@ async fn read_request(stream: &mut (impl AsyncRead + Unpin)) -> Option<String> {
     Some(head + &String::from_utf8(body).unwrap())
 }
 
-/// Options without proxies, and with timeouts that even a busy machine does not reach.
+/// Options with timeouts that even a busy machine does not reach.
 pub(super) fn options() -> ClientOptions {
     ClientOptions {
         connect_timeout: Duration::from_secs(60),
         stall_timeout: Duration::from_secs(60),
         request_timeout: None,
-        proxies: Proxies::None,
         ..ClientOptions::default()
     }
 }
@@ -205,4 +204,10 @@ pub(super) fn client() -> Client {
 pub(super) fn hasty(retries: u32) -> RetryPolicy {
     let short = Duration::from_millis(1);
     RetryPolicy { retries, base: short, cap: short, patience: short }
+}
+
+pub(super) fn gzip(bytes: &[u8]) -> Vec<u8> {
+    let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+    std::io::Write::write_all(&mut encoder, bytes).unwrap();
+    encoder.finish().unwrap()
 }

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use super::server::{Reaction, Server};
 use crate::http::{AccessRules, Client, ClientOptions, GetRequest, HttpError};
-use crate::http::{Proxies, Purpose, SpecifiedBy};
+use crate::http::{Purpose, SpecifiedBy};
 
 fn client() -> Client {
     let access =
         Arc::new(AccessRules::new(Purpose::Published, crate::http::AllowedHosts::default()));
-    let options = ClientOptions { access, proxies: Proxies::None, ..ClientOptions::default() };
+    let options = ClientOptions { access, ..ClientOptions::default() };
     Client::new(options).unwrap()
 }
 

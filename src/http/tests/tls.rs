@@ -151,3 +151,23 @@ async fn size_limit_does_not_apply_to_a_head_request_over_http2() {
     let response = trusting(ca).send(Method::HEAD, Content::Nothing, &request).await.unwrap();
     assert_eq!(response.header("content-length"), Some("12582912"));
 }
+
+#[tokio::test]
+async fn server_that_only_offers_p521_for_the_key_exchange_is_reached() {
+    let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
+    let key = PrivateKeyDer::try_from(made.signing_key.serialize_der()).unwrap();
+    let mut provider = crate::http::algorithms::provider();
+    provider.kx_groups.retain(|group| group.name() == rustls::NamedGroup::secp521r1);
+    let config = ServerConfig::builder_with_provider(Arc::new(provider))
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_no_client_auth()
+        .with_single_cert(vec![made.cert.der().clone()], key)
+        .unwrap();
+    let acceptor = TlsAcceptor::from(Arc::new(config));
+    let server = Server::start_tls(acceptor, |_, _| Reaction::answer(200, &[], "ok")).await;
+    let ca = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&ca, made.cert.pem()).unwrap();
+    let request = GetRequest::new(server.url("/"), 10);
+    assert_eq!(trusting(ca.path().to_owned()).get(&request).await.unwrap().body, b"ok");
+}

@@ -8,7 +8,7 @@ use std::time::Duration;
 use provender::disk::{RootedPath, TempFile};
 use provender::hash::Sha256Digest;
 use provender::http::{
-    Client, ClientOptions, DownloadRequest, GetRequest, NoProgress, Overflow, Proxies, RetryPolicy,
+    Client, ClientOptions, DownloadRequest, GetRequest, NoProgress, Overflow, RetryPolicy,
 };
 use sha2::{Digest, Sha256};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -61,7 +61,7 @@ impl Line {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0"))?;
         let url = format!("http://{}/a", listener.local_addr()?);
-        let options = ClientOptions { proxies: Proxies::None, ..ClientOptions::default() };
+        let options = ClientOptions::default();
         Ok(Self {
             client: Client::new(options).map_err(io::Error::other)?,
             url: url.parse().map_err(io::Error::other)?,

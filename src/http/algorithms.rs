@@ -1,0 +1,233 @@
+//! The cryptography of TLS: that of `ring`, plus the keys that Go accepts and `ring` does not.
+//!
+//! These are P-521, SHA-512 with the other curves, and RSA keys below 2048 bits.
+
+use p521::ecdsa::signature::hazmat::PrehashVerifier;
+use p521::elliptic_curve::sec1::ToEncodedPoint;
+use rsa::pkcs1::der::Decode;
+use rsa::pkcs8::AssociatedOid;
+use rsa::traits::PublicKeyParts;
+use rsa::{BigUint, Pkcs1v15Sign, Pss, RsaPublicKey};
+use rustls::crypto::{
+    ActiveKeyExchange, CryptoProvider, SharedSecret, SupportedKxGroup, WebPkiSupportedAlgorithms,
+};
+use rustls::{NamedGroup, PeerMisbehaved, SignatureScheme};
+use rustls_pki_types::{
+    AlgorithmIdentifier, InvalidSignature, SignatureVerificationAlgorithm, alg_id,
+};
+use sha2_0_10::digest::DynDigest;
+use sha2_0_10::{Digest, Sha256, Sha384, Sha512};
+use webpki::ring;
+
+/// The length of a number on P-521, in bytes.
+const P521_LEN: usize = 66;
+
+/// The lengths in bits of the RSA keys that only Go accepts.
+const SHORT_RSA: std::ops::Range<usize> = 1024..2048;
+
+pub(super) fn provider() -> CryptoProvider {
+    let mut provider = rustls::crypto::ring::default_provider();
+    provider.signature_verification_algorithms = ALGORITHMS;
+    provider.kx_groups.push(&P521Group);
+    provider
+}
+
+static ALGORITHMS: WebPkiSupportedAlgorithms = WebPkiSupportedAlgorithms {
+    all: &[
+        ring::ECDSA_P256_SHA256,
+        ring::ECDSA_P256_SHA384,
+        &P256_SHA512,
+        ring::ECDSA_P384_SHA256,
+        ring::ECDSA_P384_SHA384,
+        &P384_SHA512,
+        &P521_SHA256,
+        &P521_SHA384,
+        &P521_SHA512,
+        ring::ED25519,
+        &PSS_SHA256,
+        &PSS_SHA384,
+        &PSS_SHA512,
+        &PKCS1_SHA256,
+        &PKCS1_SHA384,
+        &PKCS1_SHA512,
+        ring::RSA_PKCS1_2048_8192_SHA256_ABSENT_PARAMS,
+        ring::RSA_PKCS1_2048_8192_SHA384_ABSENT_PARAMS,
+        ring::RSA_PKCS1_2048_8192_SHA512_ABSENT_PARAMS,
+    ],
+    // TLS 1.3 uses only the first algorithm of a scheme. In TLS 1.2, a scheme allows any curve.
+    mapping: &[
+        (
+            SignatureScheme::ECDSA_NISTP384_SHA384,
+            &[ring::ECDSA_P384_SHA384, ring::ECDSA_P256_SHA384, &P521_SHA384],
+        ),
+        (
+            SignatureScheme::ECDSA_NISTP256_SHA256,
+            &[ring::ECDSA_P256_SHA256, ring::ECDSA_P384_SHA256, &P521_SHA256],
+        ),
+        (SignatureScheme::ECDSA_NISTP521_SHA512, &[&P521_SHA512, &P384_SHA512, &P256_SHA512]),
+        (SignatureScheme::ED25519, &[ring::ED25519]),
+        (SignatureScheme::RSA_PSS_SHA256, &[&PSS_SHA256]),
+        (SignatureScheme::RSA_PSS_SHA384, &[&PSS_SHA384]),
+        (SignatureScheme::RSA_PSS_SHA512, &[&PSS_SHA512]),
+        (SignatureScheme::RSA_PKCS1_SHA256, &[&PKCS1_SHA256]),
+        (SignatureScheme::RSA_PKCS1_SHA384, &[&PKCS1_SHA384]),
+        (SignatureScheme::RSA_PKCS1_SHA512, &[&PKCS1_SHA512]),
+    ],
+};
+
+static P256_SHA512: Ecdsa = Ecdsa(alg_id::ECDSA_P256, alg_id::ECDSA_SHA512, p256_sha512);
+static P384_SHA512: Ecdsa = Ecdsa(alg_id::ECDSA_P384, alg_id::ECDSA_SHA512, p384_sha512);
+static P521_SHA256: Ecdsa = Ecdsa(alg_id::ECDSA_P521, alg_id::ECDSA_SHA256, p521_with::<Sha256>);
+static P521_SHA384: Ecdsa = Ecdsa(alg_id::ECDSA_P521, alg_id::ECDSA_SHA384, p521_with::<Sha384>);
+static P521_SHA512: Ecdsa = Ecdsa(alg_id::ECDSA_P521, alg_id::ECDSA_SHA512, p521_with::<Sha512>);
+
+static PSS_SHA256: Rsa = Rsa(ring::RSA_PSS_2048_8192_SHA256_LEGACY_KEY, pss::<Sha256>);
+static PSS_SHA384: Rsa = Rsa(ring::RSA_PSS_2048_8192_SHA384_LEGACY_KEY, pss::<Sha384>);
+static PSS_SHA512: Rsa = Rsa(ring::RSA_PSS_2048_8192_SHA512_LEGACY_KEY, pss::<Sha512>);
+static PKCS1_SHA256: Rsa = Rsa(ring::RSA_PKCS1_2048_8192_SHA256, pkcs1::<Sha256>);
+static PKCS1_SHA384: Rsa = Rsa(ring::RSA_PKCS1_2048_8192_SHA384, pkcs1::<Sha384>);
+static PKCS1_SHA512: Rsa = Rsa(ring::RSA_PKCS1_2048_8192_SHA512, pkcs1::<Sha512>);
+
+/// Verifies a signature, given the key, the message and the signature.
+type Verify<Key, Error> = fn(&Key, &[u8], &[u8]) -> Result<(), Error>;
+
+/// The identifiers of a curve and of a hash, and the verification for them.
+#[derive(Debug)]
+struct Ecdsa(AlgorithmIdentifier, AlgorithmIdentifier, Verify<[u8], p521::ecdsa::Error>);
+
+impl SignatureVerificationAlgorithm for Ecdsa {
+    fn verify_signature(
+        &self,
+        key: &[u8],
+        message: &[u8],
+        signature: &[u8],
+    ) -> Result<(), InvalidSignature> {
+        self.2(key, message, signature).map_err(|_| InvalidSignature)
+    }
+
+    fn public_key_alg_id(&self) -> AlgorithmIdentifier {
+        self.0
+    }
+
+    fn signature_alg_id(&self) -> AlgorithmIdentifier {
+        self.1
+    }
+}
+
+fn p256_sha512(key: &[u8], message: &[u8], signature: &[u8]) -> Result<(), p256::ecdsa::Error> {
+    let signature = p256::ecdsa::Signature::from_der(signature)?;
+    let key = p256::ecdsa::VerifyingKey::from_sec1_bytes(key)?;
+    key.verify_prehash(&Sha512::digest(message), &signature)
+}
+
+fn p384_sha512(key: &[u8], message: &[u8], signature: &[u8]) -> Result<(), p384::ecdsa::Error> {
+    let signature = p384::ecdsa::Signature::from_der(signature)?;
+    let key = p384::ecdsa::VerifyingKey::from_sec1_bytes(key)?;
+    key.verify_prehash(&Sha512::digest(message), &signature)
+}
+
+fn p521_with<D: Digest>(
+    key: &[u8],
+    message: &[u8],
+    signature: &[u8],
+) -> Result<(), p521::ecdsa::Error> {
+    // The library refuses a hash as short as SHA-256. Leading zeros keep its value.
+    let hash = D::digest(message);
+    let mut padded = [0; P521_LEN];
+    padded[P521_LEN - hash.len()..].copy_from_slice(&hash);
+    let signature = p521::ecdsa::Signature::from_der(signature)?;
+    p521::ecdsa::VerifyingKey::from_sec1_bytes(key)?.verify_prehash(&padded, &signature)
+}
+
+/// An algorithm of `ring`, and the same verification for short keys.
+#[derive(Debug)]
+struct Rsa(&'static dyn SignatureVerificationAlgorithm, Verify<RsaPublicKey, rsa::Error>);
+
+impl SignatureVerificationAlgorithm for Rsa {
+    fn verify_signature(
+        &self,
+        key: &[u8],
+        message: &[u8],
+        signature: &[u8],
+    ) -> Result<(), InvalidSignature> {
+        match short_rsa_key(key) {
+            Some(key) => self.1(&key, message, signature).map_err(|_| InvalidSignature),
+            None => self.0.verify_signature(key, message, signature),
+        }
+    }
+
+    fn public_key_alg_id(&self) -> AlgorithmIdentifier {
+        self.0.public_key_alg_id()
+    }
+
+    fn signature_alg_id(&self) -> AlgorithmIdentifier {
+        self.0.signature_alg_id()
+    }
+}
+
+fn short_rsa_key(der: &[u8]) -> Option<RsaPublicKey> {
+    let key = rsa::pkcs1::RsaPublicKey::from_der(der).ok()?;
+    let [modulus, exponent] =
+        [key.modulus, key.public_exponent].map(|it| BigUint::from_bytes_be(it.as_bytes()));
+    RsaPublicKey::new(modulus, exponent).ok().filter(|key| SHORT_RSA.contains(&key.n().bits()))
+}
+
+fn pss<D: Digest + DynDigest + Send + Sync + 'static>(
+    key: &RsaPublicKey,
+    message: &[u8],
+    signature: &[u8],
+) -> rsa::Result<()> {
+    key.verify(Pss::new::<D>(), &D::digest(message), signature)
+}
+
+fn pkcs1<D: Digest + AssociatedOid>(
+    key: &RsaPublicKey,
+    message: &[u8],
+    signature: &[u8],
+) -> rsa::Result<()> {
+    key.verify(Pkcs1v15Sign::new::<D>(), &D::digest(message), signature)
+}
+
+/// Key exchange on P-521. With TLS 1.2, a server may only use a certificate on a curve that the
+/// client offers here.
+#[derive(Debug)]
+struct P521Group;
+
+struct P521Exchange {
+    secret: p521::SecretKey,
+    public: p521::EncodedPoint,
+}
+
+impl SupportedKxGroup for P521Group {
+    fn start(&self) -> Result<Box<dyn ActiveKeyExchange>, rustls::Error> {
+        let failed = rustls::Error::FailedToGetRandomBytes;
+        let mut bytes = [0; P521_LEN];
+        getrandom::fill(&mut bytes).map_err(|_| failed.clone())?;
+        // Leaves 521 bits. The chance that they are not a valid key is below 2^-260.
+        bytes[0] &= 1;
+        let secret = p521::SecretKey::from_slice(&bytes).map_err(|_| failed)?;
+        let public = secret.public_key().to_encoded_point(false);
+        Ok(Box::new(P521Exchange { secret, public }))
+    }
+
+    fn name(&self) -> NamedGroup {
+        NamedGroup::secp521r1
+    }
+}
+
+impl ActiveKeyExchange for P521Exchange {
+    fn complete(self: Box<Self>, peer: &[u8]) -> Result<SharedSecret, rustls::Error> {
+        let peer = p521::PublicKey::from_sec1_bytes(peer);
+        let peer = peer.map_err(|_| PeerMisbehaved::InvalidKeyShare)?;
+        let shared = p521::ecdh::diffie_hellman(self.secret.to_nonzero_scalar(), peer.as_affine());
+        Ok(SharedSecret::from(&shared.raw_secret_bytes()[..]))
+    }
+
+    fn pub_key(&self) -> &[u8] {
+        self.public.as_bytes()
+    }
+
+    fn group(&self) -> NamedGroup {
+        NamedGroup::secp521r1
+    }
+}

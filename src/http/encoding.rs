@@ -1,0 +1,57 @@
+//! Decodes the content encoding of a response.
+//!
+//! As in Go, only `gzip` is decoded. Other values, such as `aws-chunked` or `UTF-8`, are mistakes
+//! of the server, and the body is taken as it is.
+
+use std::io::{self, Write};
+
+use bytes::Bytes;
+use flate2::write::MultiGzDecoder;
+use reqwest::header::HeaderMap;
+
+use crate::http::answer::text;
+
+/// How many bytes are decoded at once. They expand to 4 MiB at most, so the caller can apply its
+/// size limit in time (promise 8).
+const STEP: usize = 4 << 10;
+
+pub(super) struct Gunzip {
+    decoder: MultiGzDecoder<Vec<u8>>,
+    /// Received, but not decoded yet.
+    input: Bytes,
+    /// An empty body is not a gzip stream, but valid.
+    has_started: bool,
+}
+
+impl Gunzip {
+    /// A decoder, if a response with these headers needs one.
+    pub(super) fn for_headers(headers: &HeaderMap) -> Option<Self> {
+        let is_gzip = text(headers, "content-encoding")?.eq_ignore_ascii_case("gzip");
+        is_gzip.then(|| Self {
+            decoder: MultiGzDecoder::new(Vec::new()),
+            input: Bytes::new(),
+            has_started: false,
+        })
+    }
+
+    pub(super) fn needs_input(&self) -> bool {
+        self.input.is_empty()
+    }
+
+    pub(super) fn feed(&mut self, input: Bytes) {
+        self.has_started |= !input.is_empty();
+        self.input = input;
+    }
+
+    /// Decodes a part of the input. The result may be empty.
+    pub(super) fn step(&mut self) -> io::Result<Bytes> {
+        self.decoder.write_all(&self.input.split_to(self.input.len().min(STEP)))?;
+        self.decoder.flush()?;
+        Ok(std::mem::take(self.decoder.get_mut()).into())
+    }
+
+    /// Checks that the stream is complete and has the right checksum.
+    pub(super) fn finish(&mut self) -> io::Result<()> {
+        if self.has_started { self.decoder.try_finish() } else { Ok(()) }
+    }
+}

@@ -1,0 +1,106 @@
+//! Chooses the proxy for a request as Go does, from `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`.
+
+use url::Url;
+use url::form_urlencoded::byte_serialize;
+
+use crate::address::unescape;
+use crate::document::is_loopback;
+use crate::http::NoProxy;
+use crate::secret::Secret;
+
+/// The proxies by the scheme of a request. The default is none.
+#[derive(Debug, Clone, Default)]
+pub struct Proxies {
+    pub https: Option<ProxyUrl>,
+    pub http: Option<ProxyUrl>,
+    pub exceptions: NoProxy,
+}
+
+impl Proxies {
+    pub(super) fn for_url(&self, url: &Url) -> Option<&ProxyUrl> {
+        let proxy = if url.scheme() == "https" { &self.https } else { &self.http };
+        proxy.as_ref().filter(|_| !is_loopback(url) && !self.exceptions.names(url))
+    }
+}
+
+/// The URL of a proxy with its login, in the form that the HTTP library reads.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ProxyUrl(Secret);
+
+impl ProxyUrl {
+    /// Parses `[SCHEME://][USER[:PASSWORD]@]HOST[:PORT]`. The login ends at the last `@`, so its
+    /// characters need no escapes.
+    pub fn parse(text: &str) -> Option<Self> {
+        let text = text.trim();
+        let split = text.split_once("://").filter(|(scheme, _)| !scheme.contains([':', '@']));
+        let (scheme, rest) = split.unwrap_or(("http", text));
+        let scheme = match scheme.to_ascii_lowercase().as_str() {
+            "https" => "https",
+            // Go always lets the proxy resolve names.
+            "socks5" | "socks5h" => "socks5h",
+            "socks4" => "socks4",
+            "socks4a" => "socks4a",
+            _ => "http",
+        };
+        let (login, server) = match rest.rsplit_once('@') {
+            Some((login, server)) => {
+                let (user, password) = login.split_once(':').unwrap_or((login, ""));
+                (format!("{}:{}@", escaped(user), escaped(password)), server)
+            }
+            None => (String::new(), rest),
+        };
+        let url = Url::parse(&format!("{scheme}://{login}{server}")).ok()?;
+        url.has_host().then(|| Self(Secret::new(url)))
+    }
+
+    pub(super) fn to_proxy(&self) -> reqwest::Result<reqwest::Proxy> {
+        reqwest::Proxy::all(self.0.expose())
+    }
+}
+
+/// Escapes all special characters, and keeps the escapes that `text` already has.
+fn escaped(text: &str) -> String {
+    let bytes = unescape(text).unwrap_or_else(|| text.into());
+    byte_serialize(&bytes).collect::<String>().replace('+', "%20")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_form_of_a_proxy_url_is_read() {
+        for (text, expected) in [
+            ("proxy.corp:3128", Some("http://proxy.corp:3128/")),
+            (" HTTP://proxy.corp/\n", Some("http://proxy.corp/")),
+            ("https://[fd00::1]:8443", Some("https://[fd00::1]:8443/")),
+            ("tcp://proxy.corp:8080", Some("http://proxy.corp:8080/")),
+            ("socks5://u:p@proxy.corp", Some("socks5h://u:p@proxy.corp")),
+            ("jo:p@ss!w$rd@h:1", Some("http://jo:p%40ss%21w%24rd@h:1/")),
+            ("http://CORP%5Cjo:a%2Fb+c@h", Some("http://CORP%5Cjo:a%2Fb%2Bc@h/")),
+            ("jo:a://b#? 100%@h", Some("http://jo:a%3A%2F%2Fb%23%3F%20100%25@h/")),
+            ("http://[bad", None),
+            ("socks5://", None),
+        ] {
+            let parsed = ProxyUrl::parse(text);
+            assert_eq!(parsed.as_ref().map(|it| it.0.expose()), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn proxy_is_chosen_by_scheme_and_never_for_loopback() {
+        let (https, exceptions) = (ProxyUrl::parse("proxy.corp"), NoProxy::parse(".inner.corp"));
+        let proxies = Proxies { https, http: None, exceptions };
+        for (url, has_proxy) in [
+            ("https://example.com/", true),
+            ("https://inner.corp/", true),
+            ("http://example.com/", false),
+            ("https://a.inner.corp/", false),
+            ("https://localhost:8080/", false),
+            ("https://127.0.0.1/", false),
+            ("https://[::1]/", false),
+        ] {
+            assert_eq!(proxies.for_url(&url.parse().unwrap()).is_some(), has_proxy, "{url}");
+        }
+    }
+}

@@ -1,0 +1,122 @@
+//! The CA certificates of the system, found as Go finds them.
+//!
+//! On Unix, these are the certificates of one bundle and of all files in some directories.
+//! `SSL_CERT_FILE` replaces only the bundle, and `SSL_CERT_DIR` only the directories. Whatever is
+//! missing, unreadable or not a certificate is skipped.
+
+use std::path::{Path, PathBuf};
+
+use rustls_pki_types::CertificateDer;
+use rustls_pki_types::pem::PemObject;
+
+use crate::disk::read_capped;
+
+/// Large enough for any bundle of CA certificates.
+pub(super) const CA_FILE_CAP: u64 = 16 << 20;
+
+/// Where distributions keep their bundle. The first that exists counts.
+const BUNDLES: [&str; 7] = [
+    "/etc/ssl/certs/ca-certificates.crt",
+    "/etc/pki/tls/certs/ca-bundle.crt",
+    "/etc/ssl/ca-bundle.pem",
+    "/etc/pki/tls/cacert.pem",
+    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+    "/etc/ssl/cert.pem",
+    "/usr/local/etc/ssl/cert.pem",
+];
+
+const DIRS: [&str; 2] = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
+
+const BEGIN: &str = "-----BEGIN CERTIFICATE-----";
+
+#[derive(Debug, Clone)]
+pub struct TrustStore {
+    bundles: Vec<PathBuf>,
+    dirs: Vec<PathBuf>,
+}
+
+impl TrustStore {
+    /// The store for these values of `SSL_CERT_FILE` and `SSL_CERT_DIR`.
+    pub fn new(file: Option<&str>, dirs: Option<&str>) -> Self {
+        Self {
+            bundles: file.map_or_else(|| BUNDLES.map(PathBuf::from).into(), |it| vec![it.into()]),
+            dirs: dirs.map_or_else(
+                || DIRS.map(PathBuf::from).into(),
+                |list| std::env::split_paths(list).collect(),
+            ),
+        }
+    }
+
+    pub(super) fn certificates(&self) -> Vec<CertificateDer<'static>> {
+        if cfg!(any(target_os = "macos", windows)) {
+            let loaded = rustls_native_certs::load_native_certs();
+            for error in loaded.errors {
+                log::info!("skipping CA certificates: {error}");
+            }
+            return loaded.certs;
+        }
+        self.certificates_in_files()
+    }
+
+    fn certificates_in_files(&self) -> Vec<CertificateDer<'static>> {
+        let entries = self.dirs.iter().flat_map(std::fs::read_dir).flatten().flatten();
+        let files = entries.map(|entry| entry.path()).filter(|path| path.is_file());
+        let bundle = self.bundles.iter().find(|path| path.exists());
+        let mut files: Vec<_> = files.chain(bundle.cloned()).collect();
+        // Most entries of these directories are links to the same files.
+        for file in &mut files {
+            *file = file.canonicalize().unwrap_or_else(|_| file.clone());
+        }
+        files.sort();
+        files.dedup();
+        files.iter().flat_map(|file| certificates_in(file)).collect()
+    }
+}
+
+fn certificates_in(path: &Path) -> Vec<CertificateDer<'static>> {
+    let bytes = read_capped(path, CA_FILE_CAP).unwrap_or_else(|error| {
+        log::info!("skipping CA certificates: {error}");
+        Vec::new()
+    });
+    // Each block is parsed alone, so that a damaged one does not hide the next.
+    let parse = |block: &str| CertificateDer::from_pem_slice([BEGIN, block].concat().as_bytes());
+    String::from_utf8_lossy(&bytes).split(BEGIN).skip(1).flat_map(parse).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_variable_replaces_only_its_own_list() {
+        let usual = TrustStore::new(None, None);
+        let with_file = TrustStore::new(Some("a"), None);
+        let with_dir = TrustStore::new(None, Some("b"));
+        assert_eq!((with_file.bundles, with_file.dirs), (vec!["a".into()], usual.dirs));
+        assert_eq!((with_dir.bundles, with_dir.dirs), (usual.bundles, vec!["b".into()]));
+    }
+
+    #[test]
+    fn missing_and_damaged_entries_hide_no_certificate() {
+        let root = tempfile::tempdir().unwrap();
+        let pem = || rcgen::generate_simple_self_signed([]).unwrap().cert.pem();
+        let damaged = "-----BEGIN CERTIFICATE-----\n!\n";
+        for (name, text) in [
+            ("bundle", format!("{damaged}{}# comment\n{}", pem(), pem())),
+            ("one/empty", String::new()),
+            ("one/any-name", pem()),
+            ("two/ca.crt", pem().replace('\n', "\r\n")),
+            ("two/below/ignored.pem", pem()),
+        ] {
+            let path = root.path().join(name);
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+            std::fs::write(path, text).unwrap();
+        }
+        let dirs = ["one", "missing", "bundle", "two"].map(|it| root.path().join(it));
+        let dirs = std::env::join_paths(dirs).unwrap();
+        for (bundle, count) in [("bundle", 4), ("missing", 2), ("one", 2)] {
+            let store = TrustStore::new(root.path().join(bundle).to_str(), dirs.to_str());
+            assert_eq!(store.certificates_in_files().len(), count, "{bundle}");
+        }
+    }
+}

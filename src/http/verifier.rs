@@ -1,0 +1,236 @@
+//! Verifies the certificate of a server as Go does.
+//!
+//! Go accepts two things that `webpki` refuses: a server certificate with `CA:TRUE`, which is what
+//! `openssl req -x509` makes, and one that is in the trust store itself, without its issuer. Name,
+//! validity and key usage are checked in both cases.
+
+use std::collections::HashSet;
+
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
+use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
+use rustls::server::ParsedCertificate;
+use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
+use rustls_pki_types::{
+    AlgorithmIdentifier, CertificateDer, InvalidSignature, ServerName,
+    SignatureVerificationAlgorithm, UnixTime,
+};
+
+#[derive(Debug)]
+pub(super) struct Verifier {
+    roots: RootCertStore,
+    /// The certificates that the roots were made from.
+    trusted: HashSet<CertificateDer<'static>>,
+    algorithms: WebPkiSupportedAlgorithms,
+}
+
+impl Verifier {
+    /// Trusts no certificate yet.
+    pub(super) fn new(algorithms: WebPkiSupportedAlgorithms) -> Self {
+        Self { roots: RootCertStore::empty(), trusted: HashSet::new(), algorithms }
+    }
+
+    pub(super) fn trust(&mut self, certificate: CertificateDer<'static>) -> Result<(), Error> {
+        if !self.trusted.contains(&certificate) {
+            self.roots.add(certificate.clone())?;
+            self.trusted.insert(certificate);
+        }
+        Ok(())
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.trusted.len()
+    }
+
+    fn verify_chain(
+        &self,
+        leaf: &[u8],
+        intermediates: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<(), Error> {
+        let edited = CertificateDer::from(without_ca_flag(leaf));
+        let adapt = |&inner| OverOriginal { inner, edited: &edited, original: leaf };
+        let adapted: Vec<_> = self.algorithms.all.iter().map(adapt).collect();
+        let algorithms: Vec<&dyn SignatureVerificationAlgorithm> =
+            adapted.iter().map(|it| it as _).collect();
+        let leaf = ParsedCertificate::try_from(&edited)?;
+        verify_server_cert_signed_by_trust_anchor(
+            &leaf,
+            &self.roots,
+            intermediates,
+            now,
+            &algorithms,
+        )
+    }
+}
+
+impl ServerCertVerifier for Verifier {
+    fn verify_server_cert(
+        &self,
+        leaf: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        _ocsp_response: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        // A trusted certificate needs no issuer. `webpki` looks for one only after all checks of
+        // the certificate itself have passed.
+        let is_trusted = self.trusted.contains(leaf);
+        match self.verify_chain(leaf, if is_trusted { &[] } else { intermediates }, now) {
+            Err(Error::InvalidCertificate(reason)) if is_trusted && is_about_issuer(&reason) => {}
+            verified => verified?,
+        }
+        verify_server_name(&ParsedCertificate::try_from(leaf)?, name)?;
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        verify_tls12_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        verify_tls13_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.algorithms.supported_schemes()
+    }
+}
+
+fn is_about_issuer(reason: &CertificateError) -> bool {
+    matches!(
+        reason,
+        CertificateError::UnknownIssuer
+            | CertificateError::BadSignature
+            | CertificateError::UnsupportedSignatureAlgorithmContext { .. }
+            | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. }
+    )
+}
+
+/// A copy of a certificate with `CA:FALSE` instead of `CA:TRUE`. `webpki` has no option to ignore
+/// this flag.
+fn without_ca_flag(certificate: &[u8]) -> Vec<u8> {
+    const BASIC_CONSTRAINTS: &[u8] = &[0x06, 0x03, 0x55, 0x1d, 0x13];
+    const CRITICAL: &[u8] = &[0x01, 0x01, 0xff];
+    let flag = (0..certificate.len()).find_map(|start| {
+        let rest = certificate[start..].strip_prefix(BASIC_CONSTRAINTS)?;
+        // An OCTET STRING with a SEQUENCE that starts with the BOOLEAN true.
+        let [0x04, _, 0x30, _, 0x01, 0x01, 0xff, after @ ..] =
+            rest.strip_prefix(CRITICAL).unwrap_or(rest)
+        else {
+            return None;
+        };
+        Some(certificate.len() - after.len() - 1)
+    });
+    let mut edited = certificate.to_vec();
+    if let Some(flag) = flag {
+        edited[flag] = 0;
+    }
+    edited
+}
+
+/// Verifies the signature of an edited certificate over the bytes that its issuer has signed.
+#[derive(Debug)]
+struct OverOriginal<'a> {
+    inner: &'a dyn SignatureVerificationAlgorithm,
+    edited: &'a [u8],
+    original: &'a [u8],
+}
+
+impl SignatureVerificationAlgorithm for OverOriginal<'_> {
+    fn verify_signature(
+        &self,
+        key: &[u8],
+        message: &[u8],
+        signature: &[u8],
+    ) -> Result<(), InvalidSignature> {
+        // The signed part follows the tag and the length of the certificate.
+        let mut ranges = (2..=5).map(|start| start..start + message.len());
+        let range = ranges.find(|range| self.edited.get(range.clone()) == Some(message));
+        let message = range.map_or(message, |range| &self.original[range]);
+        self.inner.verify_signature(key, message, signature)
+    }
+
+    fn public_key_alg_id(&self) -> AlgorithmIdentifier {
+        self.inner.public_key_alg_id()
+    }
+
+    fn signature_alg_id(&self) -> AlgorithmIdentifier {
+        self.inner.signature_alg_id()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rcgen::{
+        BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
+    };
+    use rustls_pki_types::pem::PemObject;
+
+    use super::*;
+    use crate::http::algorithms::provider;
+
+    fn accepts(trusted: &CertificateDer<'static>, leaf: &CertificateDer<'_>, name: &str) -> bool {
+        let mut verifier = Verifier::new(provider().signature_verification_algorithms);
+        verifier.trust(trusted.clone()).unwrap();
+        let name = name.try_into().unwrap();
+        let in_2033 = UnixTime::since_unix_epoch(std::time::Duration::from_secs(2_000_000_000));
+        verifier.verify_server_cert(leaf, &[], &name, &[], in_2033).is_ok()
+    }
+
+    fn params(name: &str, is_ca: IsCa) -> CertificateParams {
+        let mut params = CertificateParams::new([name.to_owned()]).unwrap();
+        params.distinguished_name.push(DnType::CommonName, name);
+        params.is_ca = is_ca;
+        params
+    }
+
+    #[test]
+    fn certificate_is_accepted_if_it_or_its_issuer_is_trusted_whatever_its_ca_flag() {
+        let ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        let [key, ca_key, other_key] = [(); 3].map(|()| KeyPair::generate().unwrap());
+        let root = params("ca.test", ca).self_signed(&ca_key).unwrap();
+        let impostor = params("ca.test", ca).self_signed(&other_key).unwrap();
+        let issuer = Issuer::new(params("ca.test", ca), ca_key);
+        for is_ca in [ca, IsCa::Ca(BasicConstraints::Constrained(0)), IsCa::ExplicitNoCa] {
+            let valid = params("a.test", is_ca);
+            let (mut expired, mut for_clients) = (valid.clone(), valid.clone());
+            expired.not_after = rcgen::date_time_ymd(2001, 1, 1);
+            for_clients.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
+            for (params, is_valid) in [(valid, true), (expired, false), (for_clients, false)] {
+                let own = params.self_signed(&key).unwrap();
+                let issued = params.signed_by(&key, &issuer).unwrap();
+                for (trusted, leaf) in [(&own, &own), (&issued, &issued), (&root, &issued)] {
+                    assert_eq!(accepts(trusted.der(), leaf.der(), "a.test"), is_valid);
+                    assert!(!accepts(trusted.der(), leaf.der(), "b.test"));
+                    assert!(!accepts(impostor.der(), leaf.der(), "a.test"));
+                }
+            }
+        }
+    }
+
+    /// Each file has a CA, named after its key and hash, and a certificate that it has issued.
+    #[test]
+    fn signatures_that_go_accepts_are_verified() {
+        let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/vectors/certificates");
+        for file in std::fs::read_dir(dir).unwrap() {
+            let path = file.unwrap().path();
+            let mut chain = CertificateDer::pem_file_iter(&path).unwrap().map(Result::unwrap);
+            let (root, leaf) = (chain.next().unwrap(), chain.next().unwrap());
+            assert!(accepts(&root, &leaf, "a.test"), "{}", path.display());
+            let mut forged = leaf.to_vec();
+            *forged.last_mut().unwrap() ^= 1;
+            assert!(!accepts(&root, &forged.into(), "a.test"), "{}", path.display());
+        }
+    }
+}
