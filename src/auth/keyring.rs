@@ -15,9 +15,6 @@ use crate::secret::Secret;
 /// The service name for tokens.
 const TOKENS: &str = "terraform";
 
-/// The service name that earlier versions used for refresh tokens.
-const REFRESH_TOKENS: &str = "provender refresh token";
-
 #[derive(Debug, thiserror::Error)]
 pub enum KeyringError {
     /// There is no keyring, or it cannot be reached or unlocked.
@@ -46,10 +43,12 @@ impl Failure for KeyringError {
 }
 
 pub fn token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
-    let Some(text) = get(TOKENS, host)? else {
-        return Ok(None);
+    let text = match entry(host)?.get_password() {
+        Ok(text) => text,
+        Err(keyring::Error::NoEntry) => return Ok(None),
+        Err(error) => return Err(KeyringError::Unavailable(error)),
     };
-    let object: Option<Value> = serde_json::from_str(text.expose()).ok();
+    let object: Option<Value> = serde_json::from_str(&text).ok();
     let token = object.as_ref().and_then(|object| object["token"].as_str());
     let malformed = || KeyringError::Malformed { host: host.clone() };
     token.map(Secret::new).map(Some).ok_or_else(malformed)
@@ -57,44 +56,23 @@ pub fn token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
 
 pub fn store_token(host: &Hostname, token: &Secret) -> Result<(), KeyringError> {
     let object = json!({ "token": token.expose() }).to_string();
-    put(TOKENS, host, &object)
-}
-
-/// Removes the token for `host`. Returns whether there was one.
-pub fn forget_token(host: &Hostname) -> Result<bool, KeyringError> {
-    delete(TOKENS, host)
-}
-
-/// Removes a refresh token stored by earlier versions. Returns whether there was one.
-pub(super) fn forget_refresh_token(host: &Hostname) -> Result<bool, KeyringError> {
-    delete(REFRESH_TOKENS, host)
-}
-
-fn entry(service: &str, host: &Hostname) -> Result<Entry, KeyringError> {
-    Entry::new(service, host.for_comparison()).map_err(KeyringError::Unavailable)
-}
-
-fn get(service: &str, host: &Hostname) -> Result<Option<Secret>, KeyringError> {
-    match entry(service, host)?.get_password() {
-        Ok(text) => Ok(Some(Secret::new(text))),
-        Err(keyring::Error::NoEntry) => Ok(None),
-        Err(error) => Err(KeyringError::Unavailable(error)),
-    }
-}
-
-fn put(service: &str, host: &Hostname, secret: &str) -> Result<(), KeyringError> {
-    let entry = entry(service, host)?;
-    entry.set_password(secret).map_err(|error| {
+    let entry = entry(host)?;
+    entry.set_password(&object).map_err(|error| {
         // Remove the old token, because it would be used as if it were the new one.
         let _ = entry.delete_credential();
         KeyringError::NotKept(error)
     })
 }
 
-fn delete(service: &str, host: &Hostname) -> Result<bool, KeyringError> {
-    match entry(service, host)?.delete_credential() {
+/// Removes the token for `host`. Returns whether there was one.
+pub fn forget_token(host: &Hostname) -> Result<bool, KeyringError> {
+    match entry(host)?.delete_credential() {
         Ok(()) => Ok(true),
         Err(keyring::Error::NoEntry) => Ok(false),
         Err(error) => Err(KeyringError::Unavailable(error)),
     }
+}
+
+fn entry(host: &Hostname) -> Result<Entry, KeyringError> {
+    Entry::new(TOKENS, host.for_comparison()).map_err(KeyringError::Unavailable)
 }

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use crate::address::Hostname;
 use crate::auth::keyring::{self, KeyringError};
-use crate::auth::{KeyringHosts, remove_old_sessions, variable_for};
+use crate::auth::{KeyringHosts, variable_for};
 use crate::config::{Environment, user_data_dir};
 use crate::disk::DiskError;
 use crate::document::oauth::clean;
@@ -117,10 +117,6 @@ fn carry_out(verb: &str, host: &str) -> Result<Option<Secret>, HelperCallError> 
         _ => {
             keyring::forget_token(&host)?;
             hosts.remove(&host)?;
-            // Also delete the login records that earlier versions kept.
-            if let Err(error) = remove_old_sessions(&data_dir) {
-                log::warn!("cannot delete an old login record: {error}");
-            }
             Ok(None)
         }
     }

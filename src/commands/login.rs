@@ -28,8 +28,6 @@ pub struct LoginArgs {
     pub no_browser: bool,
 
     /// Read a token from the first line of standard input
-    ///
-    /// Tokens are never passed as arguments, where other users of the machine could see them.
     #[arg(long, conflicts_with_all = ["no_browser", "timeout"])]
     pub token_stdin: bool,
 

@@ -200,14 +200,8 @@ fn ports(members: &Map<String, Value>) -> Result<RangeInclusive<u16>, LoginServi
     Ok(lowest..=highest)
 }
 
-/// An integer in the valid range, in any notation, e.g. `10000.0` or `1e4`.
 fn port(value: &Value) -> Option<u16> {
-    let number = value.as_f64()?;
-    let in_range = (f64::from(LOWEST_PORT)..=f64::from(u16::MAX)).contains(&number);
-    if !in_range || number.fract() != 0.0 {
-        return None;
-    }
-    format!("{number:.0}").parse().ok()
+    u16::try_from(value.as_u64()?).ok().filter(|port| *port >= LOWEST_PORT)
 }
 
 fn scopes(members: &Map<String, Value>) -> Result<Vec<String>, LoginServiceError> {

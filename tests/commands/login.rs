@@ -162,7 +162,7 @@ fn ctrl_c_ends_the_wait_at_once() {
 
 #[cfg(unix)]
 #[test]
-fn browser_is_led_to_the_url_by_a_file_and_gets_no_secrets() {
+fn browser_gets_the_url_and_the_environment() {
     use std::os::unix::fs::PermissionsExt;
 
     let mut scene = LoginScene::new();
@@ -173,22 +173,14 @@ fn browser_is_led_to_the_url_by_a_file_and_gets_no_secrets() {
     fs::write(&script, text).unwrap();
     fs::set_permissions(&script, PermissionsExt::from_mode(0o755)).unwrap();
     scene.cx.env("BROWSER", format!("{} --new-window", script.display()));
-    scene.cx.env("TF_TOKEN_other_example", "hunter2");
+    scene.cx.env("VSCODE_IPC_HOOK_CLI", "socket");
     let login = scene.cx.converse(["login", &scene.host()]);
     let url = login.url();
     let seen = fs::read_to_string(&pipe).unwrap();
-    let page = seen.lines().next().unwrap().strip_prefix("--new-window ");
-    let page = std::path::PathBuf::from(page.unwrap());
-    assert_eq!(page.metadata().unwrap().permissions().mode() & 0o777, 0o600);
-    let text = fs::read_to_string(&page).unwrap();
-    assert!(text.contains(&url.replace('&', "&amp;")), "{text}");
-    assert!(
-        seen.contains("HOME=") && !seen.contains("hunter2") && !seen.contains("TF_TOKEN"),
-        "{seen}"
-    );
+    assert!(seen.starts_with(&format!("--new-window {url}\n")), "{seen}");
+    assert!(seen.contains("VSCODE_IPC_HOOK_CLI=socket"), "{seen}");
     browse(&url);
     login.wait().expect_code(0);
-    assert!(!page.exists());
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Hosts whose logins lead to other hosts, and what earlier versions kept of logins.
+//! Hosts whose logins lead to other hosts, and tokens that expire.
 
 use std::fs;
 
@@ -28,23 +28,6 @@ fn host_cannot_take_the_token_of_another_one_unseen() {
         assert!(outcome.stderr.contains("in a terminal"), "{outcome}");
         assert!(!outcome.stderr.contains("code_challenge"), "{outcome}");
         assert!(!scene.file().exists());
-    }
-}
-
-#[test]
-fn secrets_that_earlier_versions_kept_are_removed() {
-    for arguments in [&["login", "--token-stdin"][..], &["logout"]] {
-        let scene = LoginScene::new();
-        let old = r#"{"logins":{"a.example":{"refresh_token":"hunter2"}}}"#;
-        for name in ["oauth.json", "oauth.lock"] {
-            fs::write(scene.data(name), old).unwrap();
-        }
-        let host = scene.host();
-        let mut run = scene.cx.converse(arguments.iter().copied().chain([host.as_str()]));
-        run.say(TOKEN);
-        run.hush();
-        run.wait().expect_code(0);
-        assert!(!scene.data("oauth.json").exists() && !scene.data("oauth.lock").exists());
     }
 }
 

@@ -1,12 +1,10 @@
-//! Opens the login page in a browser that gets no secrets (facts/login 2.4).
+//! Opens the login page in a browser (facts/login 2.4).
 
-use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use url::Url;
 
-use super::leading_page::LeadingPage;
 use crate::config::{Environment, environment};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -22,43 +20,6 @@ const LAUNCHERS: [&str; 3] = ["xdg-open", "x-www-browser", "wslview"];
 /// Browsers that run in the terminal, which the login itself uses.
 const IN_TERMINAL: [&str; 7] =
     ["w3m", "lynx", "links", "links2", "elinks", "browsh", "www-browser"];
-
-/// The environment variables passed on to the browser, as full names or prefixes.
-const PASSED_ON: [&str; 33] = [
-    "HOME",
-    "PATH",
-    "USER",
-    "LOGNAME",
-    "SHELL",
-    "LANG",
-    "LANGUAGE",
-    "LC_",
-    "TZ",
-    "TMPDIR",
-    "DISPLAY",
-    "WAYLAND_",
-    "XAUTHORITY",
-    "XDG_",
-    "DBUS_SESSION_BUS_ADDRESS",
-    "DESKTOP_SESSION",
-    "GNOME_",
-    "KDE_",
-    "QT_",
-    "GTK_",
-    "GDK_",
-    "MOZ_",
-    "BROWSER",
-    "WSL",
-    "APPDATA",
-    "LOCALAPPDATA",
-    "USERPROFILE",
-    "SystemRoot",
-    "SYSTEMROOT",
-    "windir",
-    "ProgramFiles",
-    "TEMP",
-    "COMSPEC",
-];
 
 impl Browser {
     /// The user's browser, if it can open a window: `BROWSER` with its arguments, otherwise the
@@ -100,47 +61,17 @@ impl Browser {
     }
 }
 
-/// Opens a page whose URL is not secret.
-pub fn open_browser(
-    browser: &Browser,
-    url: &Url,
-    environment: &Environment,
-) -> std::io::Result<()> {
-    check_scheme(url)?;
-    start(browser, url.as_str().as_ref(), environment)
-}
-
-/// Opens a login page, whose URL must stay hidden from other users of the machine. Keep the
-/// returned value until the browser has read it.
-pub fn open_login_page(
-    browser: &Browser,
-    url: &Url,
-    environment: &Environment,
-) -> std::io::Result<LeadingPage> {
-    check_scheme(url)?;
-    let page = LeadingPage::to(url, environment)?;
-    start(browser, page.argument(), environment)?;
-    Ok(page)
-}
-
-fn check_scheme(url: &Url) -> std::io::Result<()> {
-    if matches!(url.scheme(), "http" | "https") {
-        return Ok(());
+/// Starts the browser without waiting for it, and discards its output. It inherits the environment,
+/// which launchers such as those of remote editors need.
+pub fn open_browser(browser: &Browser, url: &Url) -> std::io::Result<()> {
+    // Other schemes could start another program (promise 1).
+    if !matches!(url.scheme(), "http" | "https") {
+        return Err(std::io::Error::other("only http and https URLs can be opened"));
     }
-    Err(std::io::Error::other("only http and https URLs can be opened"))
-}
-
-/// Starts the browser without waiting for it. Its output is discarded, and its environment contains
-/// no tokens.
-fn start(browser: &Browser, page: &OsStr, environment: &Environment) -> std::io::Result<()> {
-    let variables = environment.iter().filter(|(name, _)| is_passed_on(name));
-    let variables = variables.map(|(name, value)| (OsString::from(name), OsString::from(value)));
     let mut command = Command::new(&browser.program);
     command
         .args(&browser.args)
-        .arg(page)
-        .env_clear()
-        .envs(variables)
+        .arg(url.as_str())
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .stderr(Stdio::null());
@@ -151,13 +82,6 @@ fn start(browser: &Browser, page: &OsStr, environment: &Environment) -> std::io:
         let _ = child.wait();
     });
     Ok(())
-}
-
-fn is_passed_on(name: &str) -> bool {
-    PASSED_ON.iter().any(|known| match known.strip_suffix('_') {
-        Some(_) => name.starts_with(known),
-        None => name == *known || (*known == "WSL" && name.starts_with("WSL")),
-    })
 }
 
 /// Ctrl-C in the terminal should stop the login, not the browser.
@@ -182,22 +106,6 @@ mod tests {
     fn environment(pairs: &[(&str, &str)]) -> Environment {
         let pairs = pairs.iter();
         pairs.map(|&(name, value)| (name.to_owned(), value.to_owned())).collect()
-    }
-
-    #[test]
-    fn tokens_and_keys_are_not_passed_on() {
-        for (name, passed) in [
-            ("PATH", true),
-            ("XDG_RUNTIME_DIR", true),
-            ("WAYLAND_DISPLAY", true),
-            ("LC_ALL", true),
-            ("TF_TOKEN_example_com", false),
-            ("AWS_SECRET_ACCESS_KEY", false),
-            ("GITHUB_TOKEN", false),
-            ("HTTPS_PROXY", false),
-        ] {
-            assert_eq!(is_passed_on(name), passed, "{name}");
-        }
     }
 
     #[test]
@@ -226,7 +134,7 @@ mod tests {
     fn only_web_pages_are_opened() {
         let browser = Browser::of("/nonexistent/browser", &[]);
         for url in ["file:///etc/passwd", "javascript:alert(1)"] {
-            let error = open_browser(&browser, &url.parse().unwrap(), &environment(&[]));
+            let error = open_browser(&browser, &url.parse().unwrap());
             assert_eq!(
                 error.unwrap_err().to_string(),
                 "only http and https URLs can be opened",

@@ -1,12 +1,11 @@
 //! The parts of a login in the browser: the listener for the callback, the result page, and the
 //! browser itself (facts/login 2.2 to 2.5, 7.1).
 //!
-//! Hostile input: any web page in a browser, and any user of this machine, can reach the listener.
+//! Hostile input: any web page in a browser can reach the listener.
 //!
 //! | attack | answer |
 //! |---|---|
 //! | another machine connects | the listener only uses loopback addresses |
-//! | another program listens on the same port with the other IP version | a port is only used if it is free on IPv4 and IPv6 |
 //! | a page reaches the listener through its own host name (DNS rebinding) | `Host` must be a loopback name with the port |
 //! | other paths and methods | 404 and 405; the listener keeps waiting |
 //! | a forged or repeated callback | the state must match ([`Callback`](crate::document::oauth::Callback)), and only the first callback is accepted |
@@ -14,18 +13,14 @@
 //! | the page is framed, cached, or leaks its URL | CSP, `no-store`, `no-referrer` |
 //! | text from a server in the page | escaped |
 //! | a URL that starts another program than a browser | only http and https URLs are opened |
-//! | secrets in the environment of the browser | it only gets a few selected variables |
-//! | another user reads the login URL from the process list, and logs the victim in to the attacker's account | the browser opens a private file that redirects to the URL ([`LeadingPage`]) |
 mod browser;
 mod callback_server;
-mod leading_page;
 mod listener;
 mod page;
 mod random;
 
-pub use browser::{Browser, open_browser, open_login_page};
+pub use browser::{Browser, open_browser};
 pub use callback_server::{Arrival, CallbackServer};
-pub use leading_page::LeadingPage;
 pub use listener::{CallbackListener, ListenError};
 pub use page::Page;
 pub use random::{RandomError, random_bytes};

@@ -8,7 +8,7 @@ use url::Url;
 
 use crate::address::Hostname;
 use crate::auth::login::{
-    Arrival, Browser, CallbackListener, CallbackServer, LeadingPage, open_login_page, random_bytes,
+    Arrival, Browser, CallbackListener, CallbackServer, open_browser, random_bytes,
 };
 use crate::auth::request_token;
 use crate::config::Environment;
@@ -80,11 +80,7 @@ pub(in crate::ops) async fn ask_for_code(
     };
     let url = request.url();
     let mut server = CallbackServer::start(listener, state.clone());
-    // The local page has to exist until the browser comes back.
-    let (_page, pasted) = match open(login, dialog, &url) {
-        Some(page) => (Some(page), None),
-        None => (None, Some(invite(dialog, port))),
-    };
+    let pasted = (!open(login, dialog, &url)).then(|| invite(dialog, port));
     let waiting = wait(&mut server, pasted, port, &state, dialog);
     let Ok(came) = tokio::time::timeout(login.timeout, waiting).await else {
         let seconds = login.timeout.as_secs();
@@ -118,27 +114,27 @@ pub(super) fn no_response() -> LoginError {
 }
 
 /// Shows the URL before starting the browser, because a launcher may hang or wrongly report
-/// success.
-fn open(login: &BrowserLogin<'_>, dialog: &Arc<dyn LoginDialog>, url: &Url) -> Option<LeadingPage> {
+/// success. Returns whether a browser was started.
+fn open(login: &BrowserLogin<'_>, dialog: &Arc<dyn LoginDialog>, url: &Url) -> bool {
     dialog.note(&format!("log in to `{}` at this address:", login.host));
     dialog.url(url);
-    if login.browser == BrowserUse::Leave {
-        return None;
-    }
-    let browser = Browser::find(login.environment)?;
-    match open_login_page(&browser, url, login.environment) {
-        Ok(page) => {
+    let browser = Browser::find(login.environment).filter(|_| login.browser == BrowserUse::Open);
+    let Some(browser) = browser else {
+        return false;
+    };
+    match open_browser(&browser, url) {
+        Ok(()) => {
             dialog.note(
                 "waiting for the browser; if it does not show the page, open the address yourself",
             );
-            Some(page)
+            true
         }
         Err(error) => {
             dialog.warning(&format!(
                 "cannot start the browser `{}`: {error}; open the address yourself",
                 browser.program().display()
             ));
-            None
+            false
         }
     }
 }

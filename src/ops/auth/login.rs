@@ -8,10 +8,7 @@ use url::Url;
 
 use crate::address::Hostname;
 use crate::auth::login::Page;
-use crate::auth::{
-    ConfirmedHosts, CredentialsHelper, Edited, HelperError, Storage, remove_old_sessions,
-    variable_for,
-};
+use crate::auth::{ConfirmedHosts, CredentialsHelper, Edited, HelperError, Storage, variable_for};
 use crate::config::cli_config::tofu_xdg_config_dir;
 use crate::config::{CliConfig, Environment, environment, home_dir};
 use crate::document::oauth::TokenResponse;
@@ -84,7 +81,6 @@ pub async fn log_in(
     storage.prepare(host).await?;
     dialog.note(&format!("the token for `{host}` will be stored in {storage}"));
     warn_of_hiding(host, &storage, hidden.as_deref(), parts, dialog.as_ref());
-    forget_old_sessions(parts, dialog.as_ref()).await;
     let login = Login { host, parts, storage, dialog };
     match request.from {
         TokenFrom::StandardInput => login.with_given_token().await,
@@ -231,16 +227,6 @@ impl Login<'_> {
                 self.storage
             ));
         }
-    }
-}
-
-/// Removes data about logins, other than tokens, that earlier versions stored.
-pub(in crate::ops) async fn forget_old_sessions(parts: &LoginParts<'_>, dialog: &dyn LoginDialog) {
-    let Some(dir) = parts.data_dir.clone() else {
-        return;
-    };
-    if let Err(error) = on_blocking_pool(move || remove_old_sessions(&dir)).await {
-        dialog.warning(&format!("cannot remove old data about logins: {error}"));
     }
 }
 

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 
 use crate::address::Hostname;
 use crate::auth::{Credentials, CredentialsHelper, CredentialsSource, HelperError, Storage};
-use crate::ops::auth::login::forget_old_sessions;
 use crate::ops::{LoginDialog, LoginError, LoginParts, auth_status};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,7 +38,6 @@ pub async fn log_out(
             "{storage} was a symbolic link and is now a regular file; its old target still has the token"
         ));
     }
-    forget_old_sessions(parts, dialog).await;
     let now = auth_status(std::slice::from_ref(host), &reread(), BTreeSet::new()).await;
     for failure in now.iter().filter_map(|it| it.failure.as_ref()) {
         dialog.warning(&format!("the credentials helper may still have a token: {failure}"));

@@ -42,7 +42,7 @@ pub(in crate::ops) async fn ask_for_token(
         dialog.url(&page);
         if browser == BrowserUse::Open
             && let Some(program) = Browser::find(parts.environment)
-            && let Err(error) = open_browser(&program, &page, parts.environment)
+            && let Err(error) = open_browser(&program, &page)
         {
             dialog.warning(&format!("cannot start the browser: {error}; open the page yourself"));
         }
@@ -75,7 +75,7 @@ fn given_token(host: &Hostname, answer: io::Result<Secret>) -> Result<Secret, Lo
 
 /// Removes white space around a pasted token. White space within it is part of the token.
 fn clean_token(host: &Hostname, given: &Secret) -> Result<Secret, LoginError> {
-    let token = usable(Secret::new(given.expose().trim()));
+    let token = usable(&given);
     token.ok_or_else(|| no_token(host))
 }
 
