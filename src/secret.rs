@@ -3,6 +3,7 @@
 //! Floor 0. These types print a mask, so that a log line or an error cannot leak a secret by
 //! accident.
 
+mod known;
 mod masked;
 
 use std::fmt;
@@ -11,6 +12,7 @@ use std::ops::Range;
 use serde_json::Value;
 use url::Url;
 
+pub use known::{hide_tokens_in_path, without_known_secrets};
 pub use masked::{masked, masked_url};
 
 /// A token or password. Prints as `***`.
@@ -112,6 +114,7 @@ pub struct RedactedUrl(String);
 impl RedactedUrl {
     pub fn of(url: &Url) -> Self {
         let text = masked_url(url.as_str().split('#').next().unwrap_or_default());
+        let text = without_known_secrets(&text);
         match text.char_indices().nth(LONGEST_URL) {
             Some((end, _)) => Self(format!("{}…", &text[..end])),
             None => Self(text),

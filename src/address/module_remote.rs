@@ -92,11 +92,13 @@ impl RemoteModule {
             || go_url::scheme(self.url()).is_some_and(|scheme| scheme == "file")
     }
 
-    /// Why the server at `asked` may not refer to this package, or `None` if it may. A server must
-    /// not choose what is read from this machine's disk, and a request made over https must not
-    /// lead to a download over an unencrypted connection, unless the source includes a hash of the
-    /// content.
-    pub fn refused_from(&self, asked: &Url) -> Option<&'static str> {
+    /// Why a server may not refer to this package, or `None` if it may. A server must not choose
+    /// what is read from this machine's disk. For an unencrypted URL without a hash of the content,
+    /// `allows_unencrypted` decides.
+    pub fn refused_from_server(
+        &self,
+        allows_unencrypted: impl FnOnce(&Url) -> bool,
+    ) -> Option<&'static str> {
         if self.is_on_disk() {
             return Some("it is a path on this machine");
         }
@@ -105,7 +107,9 @@ impl RemoteModule {
         }
         let scheme = go_url::scheme(self.url()).unwrap_or_default();
         let is_open = matches!(scheme.as_str(), "http" | "git");
-        (is_open && asked.scheme() == "https" && !self.names_its_content())
+        // URL parsers disagree about the host if there is a backslash.
+        let url = Url::parse(self.url()).ok().filter(|_| !self.url().contains('\\'));
+        (is_open && !self.names_its_content() && !url.as_ref().is_some_and(allows_unencrypted))
             .then_some("it leads from https to an unencrypted connection")
     }
 
@@ -202,7 +206,7 @@ mod tests {
             ("http://r/", "git::file:///srv/a".to_owned(), true),
         ] {
             let module = RemoteModule::parse(&location, Tool::Terraform).unwrap();
-            let refused = module.refused_from(&Url::parse(asked).unwrap());
+            let refused = module.refused_from_server(|_| asked.starts_with("http:"));
             assert_eq!(refused.is_some(), is_refused, "{asked} {location}");
         }
     }

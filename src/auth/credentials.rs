@@ -36,7 +36,7 @@ impl fmt::Display for CredentialsSource {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HostCredentials {
-    /// The unmodified token. It is not empty and is valid in a header.
+    /// The token without surrounding white space. It is not empty and is valid in a header.
     pub token: Secret,
     pub source: CredentialsSource,
 }
@@ -51,7 +51,7 @@ pub struct Credentials {
     answers: Arc<Memo<Hostname, Option<HostCredentials>>>,
 }
 
-/// The entry of the first source that has one for the host. The token is `None` if it is unusable.
+/// The entry of the first source that has one for the host. The token is as it was written.
 #[derive(Debug, Clone)]
 struct Entry {
     token: Option<Secret>,
@@ -64,11 +64,11 @@ impl Credentials {
     pub fn new(environment: &Environment, config: &CliConfig) -> Self {
         let blocks = config.credentials.iter().map(|(host, entry)| {
             let source = CredentialsSource::File(entry.place.clone());
-            (host.clone(), Entry { token: entry.token.clone().and_then(usable), source })
+            (host.clone(), Entry { token: entry.token.clone(), source })
         });
         let variables = environment.iter().filter_map(|(name, value)| {
             let source = CredentialsSource::Variable(name.to_owned());
-            Some((host_of(name)?, Entry { token: usable(Secret::new(value)), source }))
+            Some((host_of(name)?, Entry { token: Some(Secret::new(value)), source }))
         });
         let unread = config.unread_credentials.clone();
         Self { entries: blocks.chain(variables).collect(), unread, ..Self::default() }
@@ -92,7 +92,10 @@ impl Credentials {
     }
 
     async fn look_up(&self, host: &Hostname) -> Option<HostCredentials> {
-        if self.entries.contains_key(host) {
+        if let Some(Entry { token, source }) = self.entries.get(host) {
+            if token.as_ref().is_some_and(|it| it.expose().trim().contains(char::is_control)) {
+                log::warn!("not using the token in {source}: it contains a control character");
+            }
             return self.configured(host);
         }
         let asked = self.from_helper(host).await;
@@ -134,7 +137,7 @@ impl Credentials {
         let Some(helper) = &self.helper else {
             return Ok(None);
         };
-        let token = helper.get(host).await?.and_then(usable);
+        let token = helper.get(host).await?.as_ref().and_then(usable);
         let source = || CredentialsSource::Helper(helper.name().to_owned());
         Ok(token.map(|token| HostCredentials { token, source: source() }))
     }
@@ -142,7 +145,10 @@ impl Credentials {
     /// The token from a variable or file for exactly this host.
     pub fn configured(&self, host: &Hostname) -> Option<HostCredentials> {
         let entry = self.entries.get(host)?;
-        Some(HostCredentials { token: entry.token.clone()?, source: entry.source.clone() })
+        Some(HostCredentials {
+            token: usable(entry.token.as_ref()?)?,
+            source: entry.source.clone(),
+        })
     }
 
     /// The hosts with an entry in variables or files, whether or not the token is usable.
@@ -153,15 +159,18 @@ impl Credentials {
     /// The source that ends the search for this host without a usable token: an empty variable, or
     /// a block without a string `token`. Used in error messages after a host has refused a request.
     pub fn without_token(&self, host: &Hostname) -> Option<&CredentialsSource> {
-        self.entries.get(host).filter(|entry| entry.token.is_none()).map(|entry| &entry.source)
+        self.entries
+            .get(host)
+            .filter(|_| self.configured(host).is_none())
+            .map(|entry| &entry.source)
     }
 }
 
-/// Returns the token if it is valid in a header. An empty token, or one with control characters,
-/// makes every request fail (facts/login 2.7), so it is better to send none.
-pub fn usable(token: Secret) -> Option<Secret> {
-    let text = token.expose();
-    (!text.is_empty() && !text.contains(char::is_control)).then_some(token)
+/// The token without surrounding white space, such as the line break at the end of a file. `None`
+/// if it is empty or not valid in a header, which would make every request fail (facts/login 2.7).
+pub fn usable(token: &Secret) -> Option<Secret> {
+    let text = token.expose().trim();
+    (!text.is_empty() && !text.contains(char::is_control)).then(|| Secret::new(text))
 }
 
 #[cfg(test)]
@@ -191,6 +200,8 @@ mod tests {
             (vec![variable], Some("block"), Some("variable"), "environment variable"),
             (vec![], Some("block"), Some("block"), "`/h/.terraformrc:3`"),
             (vec![empty], Some("block"), None, "environment variable `TF_TOKEN_example_com`"),
+            (vec![("TF_TOKEN_example_com", " a\r\n")], None, Some("a"), "environment variable"),
+            (vec![], Some("block\n"), Some("block"), "`/h/.terraformrc:3`"),
             (vec![], None, None, "`/h/.terraformrc:3`"),
             (vec![], Some("a\nb"), None, "`/h/.terraformrc:3`"),
         ] {

@@ -105,7 +105,9 @@ impl BucketPlace {
         variables: impl IntoIterator<Item = (&'v str, &'v str)>,
         http: &Client,
     ) -> object_store::Result<Arc<dyn ObjectStore>> {
-        let variables: Vec<_> = variables.into_iter().filter(|(_, it)| !it.is_empty()).collect();
+        // A secret that comes from a file often ends with a line break.
+        let variables = variables.into_iter().map(|(name, value)| (name, value.trim()));
+        let variables: Vec<_> = variables.filter(|(_, it)| !it.is_empty()).collect();
         variables.iter().try_for_each(check_variable)?;
         let variables = variables.into_iter().map(|(name, value)| match name {
             // The name that the tools know.

@@ -433,12 +433,15 @@ impl<'e> Context<'e> {
         sources: &PackageSources,
         from: PackagesFrom<'_>,
     ) -> Result<Network, CommandError> {
+        // OpenTofu uses `.netrc` for modules, but for providers only to mirror them (facts/providers 2.9).
+        let is_mirroring = matches!(from, PackagesFrom::Registries | PackagesFrom::Mirror(..));
+        let uses_netrc = sources.tool == Tool::Terraform || is_mirroring;
         Ok(Network {
             source: Box::new(RuledSource::new(sources.source(from)?, self.project.policy())),
             dev_overrides: sources.dev_overrides(),
             plugin_cache: self.plugin_cache(&sources.config, sources.tool),
             modules: self.module_origins(sources),
-            http: sources.http.clone(),
+            http: if uses_netrc { sources.http.clone() } else { sources.http.without_logins() },
             package_retry: RetryPolicy::of(self.patience.package_retries),
             expired_keys: self.expired_keys(sources.tool),
             enforcement: self.enforcement(),
@@ -510,7 +513,7 @@ impl<'e> Context<'e> {
         let with_token = credentials.hosts().filter(|host| credentials.configured(host).is_some());
         let access = AccessRules::new(purpose, self.allowed_hosts.clone());
         let access = access.with_tokens(with_token.map(|host| host.url("/")));
-        let http = self.http_with(self.logins(from), access)?;
+        let http = self.http_with(self.logins(), access)?;
         let rules = self.proof_rules(tool, &self.signer_files(keys))?.with_named_alone();
         // The mirror that is filled judges the providers in that file.
         let rules = ProofRules { named: KnownSigners::default(), ..rules };
@@ -572,12 +575,8 @@ impl<'e> Context<'e> {
 }
 
 impl Context<'_> {
-    /// The logins in `.netrc`, which OpenTofu's installer does not read (facts/providers 2.9).
-    fn logins(&self, from: PackagesFrom<'_>) -> Vec<Login> {
-        let is_mirroring = matches!(from, PackagesFrom::Registries | PackagesFrom::Mirror(..));
-        if self.tool == Tool::Tofu && !is_mirroring {
-            return Vec::new();
-        }
+    /// The logins in `.netrc`.
+    fn logins(&self) -> Vec<Login> {
         let entries = read_netrc(self.environment).unwrap_or_else(|error| {
             self.printer.warning(&format!("not using passwords: {error}"));
             Vec::new()

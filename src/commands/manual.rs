@@ -233,7 +233,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     (
         "NETRC",
         "The file with user names and passwords for package downloads, instead of `~/.netrc` (`_netrc` on \
-         Windows). With `--tool tofu`, `install` does not read it, because `tofu` does not either.",
+         Windows). With `--tool tofu`, `install` uses it for modules only, as `tofu` does.",
     ),
     (
         "BROWSER, DISPLAY, WAYLAND_DISPLAY, SSH_CONNECTION, PATH",

@@ -168,16 +168,21 @@ fn parse(text: &str) -> Result<Vec<NetrcEntry>, usize> {
 
 /// The words outside of macros and comments, with their line numbers.
 fn words(text: &str) -> Vec<(usize, &str)> {
-    let mut in_macro = false;
+    let (mut in_macro, mut is_value) = (false, false);
     let mut words = Vec::new();
     for (number, line) in (1..).zip(text.lines()) {
-        let line = line.trim();
         if in_macro {
-            in_macro = !line.is_empty();
-        } else if line.starts_with("macdef") {
-            in_macro = true;
-        } else if !line.starts_with('#') {
-            words.extend(line.split_whitespace().map(|word| (number, word)));
+            in_macro = !line.trim().is_empty();
+            continue;
+        }
+        for word in line.split_whitespace() {
+            // A password may start with `#`.
+            if !is_value && (word.starts_with('#') || word == "macdef") {
+                in_macro = word == "macdef";
+                break;
+            }
+            words.push((number, word));
+            is_value = !is_value && word != "default";
         }
     }
     words
@@ -212,6 +217,8 @@ mod tests {
             named(None, "anonymous", "me@"),
         ];
         assert_eq!(found, expected);
+        let commented = parse("machine a password #p # of the CI\ndefault macdef m\nx").unwrap();
+        assert_eq!((commented.len(), commented[0].password.expose()), (2, "#p"));
         assert_eq!(parse("\nlogin x password y"), Err(2));
         assert_eq!(parse("machine a login\n  garbage foo"), Err(2));
         assert!(!format!("{:?}", parse(text)).contains("hunter2"));

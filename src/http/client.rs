@@ -28,6 +28,8 @@ pub struct Client {
     by: SpecifiedBy,
     /// The server that gets what the requests return.
     receiver: Option<Arc<Url>>,
+    /// Whether downloads use [`ClientOptions::logins`].
+    uses_logins: bool,
 }
 
 #[derive(Debug)]
@@ -134,7 +136,12 @@ impl Client {
             let way = Way { access: Access::Everything, proxy: None };
             inner.documents.client(way, &inner.options)?;
         }
-        Ok(Self { inner: Arc::new(inner), by: SpecifiedBy::User, receiver: None })
+        Ok(Self {
+            inner: Arc::new(inner),
+            by: SpecifiedBy::User,
+            receiver: None,
+            uses_logins: true,
+        })
     }
 
     /// The same client for URLs chosen by `by`.
@@ -147,6 +154,12 @@ impl Client {
     #[must_use]
     pub fn on_behalf_of(&self, receiver: Url) -> Self {
         Self { receiver: Some(Arc::new(receiver)), ..self.clone() }
+    }
+
+    /// The same client for downloads that get no login from `.netrc`.
+    #[must_use]
+    pub fn without_logins(&self) -> Self {
+        Self { uses_logins: false, ..self.clone() }
     }
 
     /// Who chose the URLs of the requests.
@@ -248,7 +261,7 @@ impl Client {
 
     /// The user names and passwords for downloads.
     pub(super) fn logins(&self) -> &[Login] {
-        &self.inner.options.logins
+        if self.uses_logins { &self.inner.options.logins } else { &[] }
     }
 
     pub(super) fn limits(&self) -> Limits {

@@ -51,7 +51,7 @@ pub enum HttpError {
         /// All URLs in order. The last one was not requested.
         hops: Vec<RedactedUrl>,
     },
-    /// A redirect from https to http, or to another scheme.
+    /// A redirect from https to http on another host, or to another scheme.
     #[error("`{from}` redirects to `{to}`, which is not safe to follow")]
     InsecureRedirect { from: RedactedUrl, to: RedactedUrl },
     #[error("`{from}` redirects to an invalid URL")]

@@ -9,10 +9,10 @@ use reqwest::header::{
 };
 use url::Url;
 
-use crate::document::keeps_secrets;
 use crate::http::answer::text;
 use crate::http::client::Pool;
 use crate::http::encoding::Gunzip;
+use crate::http::login::secrets_of;
 use crate::http::realm;
 use crate::http::retry::{asked_wait, is_passing_status};
 use crate::http::{Client, Content, HttpError, SpecifiedBy, TransportError, TransportKind};
@@ -185,14 +185,13 @@ pub(super) async fn exchange(
     let mut by = client.by();
     let mut hops = vec![RedactedUrl::of(&url)];
     loop {
-        let token = bearer.filter(|_| may_send(&url));
         let sender = client.client_for(pool, &url, by).await?;
         let limit = client.limits().head + request.time_to_send();
-        let response = send(request, &sender, &url, token, limit).await?;
+        let response = send(request, &sender, &url, bearer, limit).await?;
         let Some(target) = redirect(&response, &url, &request.method)? else {
             return Ok(Reply {
                 hops,
-                token_sent: token.is_some(),
+                token_sent: bearer.is_some(),
                 ..Reply::new(response, url, by)
             });
         };
@@ -208,14 +207,6 @@ pub(super) async fn exchange(
         }
         url = target;
     }
-}
-
-fn may_send(url: &Url) -> bool {
-    let may = keeps_secrets(url);
-    if !may {
-        log::warn!("not sending the token for `{}` over plain http", RedactedUrl::of(url));
-    }
-    may
 }
 
 /// The target of a redirect. A redirect without `Location` is treated like any other response, and so is
@@ -262,22 +253,12 @@ async fn send(
         sending = sending.body(request.content.body());
     }
     let sending = sending.send();
-    let mut response = receive(sending, url, TransportKind::Stalled, limit).await?;
-    if let Some(token) = token {
-        mask(response.headers_mut(), token);
+    let response = receive(sending, url, TransportKind::Stalled, limit).await?;
+    for secret in token.cloned().into_iter().chain(secrets_of(url)) {
+        response.headers().values().for_each(|value| secret.hide_if_in(value.as_bytes()));
     }
     log_head(&response, url);
     Ok(response)
-}
-
-/// Masks a token in the headers that messages may quote.
-fn mask(headers: &mut HeaderMap, token: &Secret) {
-    for (_, value) in headers.iter_mut().filter(|(name, _)| SHOWN_HEADERS.contains(&name.as_str()))
-    {
-        if let Ok(masked) = token.masked_in(value.as_bytes().to_vec()).try_into() {
-            *value = masked;
-        }
-    }
 }
 
 fn bearer_header(token: &Secret) -> Result<HeaderValue, HttpError> {

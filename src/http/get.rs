@@ -134,10 +134,14 @@ impl Client {
             }
             let mut answer = read_answer(reply, request.cap, request.overflow, limits).await?;
             let secrets = request.bearer.cloned().into_iter().chain(secrets_of(&request.url));
-            // Masking a short secret could damage a document.
-            let is_document = answer.is_success();
-            let secrets = secrets.filter(|it| !(is_document && it.is_short()));
-            answer.body = secrets.fold(answer.body, |body, secret| secret.masked_in(body));
+            for secret in secrets {
+                if answer.is_success() {
+                    secret.hide_if_in(&answer.body);
+                } else {
+                    // The body of an error is only used in messages.
+                    answer.body = secret.masked_in(answer.body);
+                }
+            }
             Ok(answer)
         };
         let limit = self.request_timeout().map(|limit| limit + outgoing.time_to_send());

@@ -5,7 +5,6 @@ use base64::engine::general_purpose::STANDARD;
 use url::Url;
 
 use crate::address::unescape;
-use crate::document::keeps_secrets;
 use crate::http::access::place;
 use crate::http::{Access, Client, Login};
 use crate::secret::Secret;
@@ -30,15 +29,18 @@ pub(super) fn secrets_of(url: &Url) -> Vec<Secret> {
     vec![Secret::new(STANDARD.encode(login)), Secret::new(String::from_utf8_lossy(&password))]
 }
 
-/// Adds the login for the host and port to `url`, unless the URL has its own, or it is not safe to
-/// send a secret there.
+/// Adds the login for the host and port to `url`, unless the URL has its own. The `default`
+/// entry is only for URLs that the user trusts (promise 5).
 fn with_login(url: &Url, logins: &[Login], access: Access) -> Url {
     let mut url = url.clone();
-    if has_login(&url) || !keeps_secrets(&url) {
+    if has_login(&url) {
         return url;
     }
     let place = place(&url);
-    let named = |login: &&Login| login.place.is_some() && login.place == place;
+    let with_port = url.host_str().zip(url.port_or_known_default());
+    let with_port = with_port.map(|(host, port)| format!("{host}:{port}"));
+    let named =
+        |login: &&Login| login.place.is_some() && [&place, &with_port].contains(&&login.place);
     let any = |login: &&Login| login.place.is_none() && access == Access::Everything;
     let found = logins.iter().find(named);
     if access < Access::HostLogin {
@@ -125,8 +127,10 @@ mod tests {
     }
 
     #[test]
-    fn plain_http_gets_no_password() {
-        let url = "http://a.example/x";
-        assert_eq!(sent_to(url, &[(Some("a.example"), "a")]), url);
+    fn login_is_sent_over_plain_http_and_to_a_default_port_that_it_names() {
+        let logins = [(Some("a.example"), "a"), (Some("b.example:443"), "b")];
+        assert_eq!(sent_to("http://a.example/", &logins), "http://a:p@a.example/");
+        assert_eq!(sent_to("https://b.example:443/", &logins), "https://b:p@b.example/");
+        assert_eq!(sent_to("http://b.example/", &logins), "http://b.example/");
     }
 }

@@ -10,12 +10,10 @@
 //! | attack | answer |
 //! |---|---|
 //! | a redirect carries the token to another host | the token is dropped when scheme, host or port changes, and stays dropped |
-//! | a request over plain http exposes the token to the network | tokens are only sent over https, or to loopback without a proxy |
 //! | a response contains a URL that only this machine can reach, or that needs this machine's login | what a request may use depends on who chose its URL (see `access`) |
-//! | a redirect leads from https to plain http | always refused |
+//! | a redirect leads from https to plain http | refused, unless it stays on its host |
 //! | a redirect leads to `file:` or another scheme | refused |
 //! | endless redirects | refused beyond the limit of the request |
-//! | a package URL with plain http exposes the user's password | passwords follow the same rules as tokens: only to their own host and port, and not after redirects |
 //! | a body larger than memory or disk, announced or not | reading stops at the limit of the request; a download that is announced as larger than the free disk space is not started |
 //! | a compressed body that expands endlessly | the limit applies to the decompressed bytes |
 //! | a body that trickles or never ends | timeouts for connecting, for silence, and for whole documents |
@@ -80,7 +78,7 @@ pub use options::{ClientIdentity, ClientOptions, Login};
 pub use pieces::Origin;
 pub use post::PostRequest;
 pub use proxy::{Proxies, ProxyUrl};
-pub use realm::is_same as is_same_realm;
+pub use realm::{is_same as is_same_realm, may_refer_to};
 pub use reqwest::Method;
 pub use retry::RetryPolicy;
 pub use trust_store::TrustStore;

@@ -10,6 +10,20 @@ pub fn is_same(one: &Url, other: &Url) -> bool {
     one.origin() == other.origin()
 }
 
+/// Whether the server at `from` may refer to `to`. From https, it may only lead to plain http on
+/// its own host, as servers behind a load balancer do; that logs a warning. Elsewhere, anyone on
+/// the network could replace a package or read a token (promises 3 to 5).
+pub fn may_refer_to(from: &Url, to: &Url) -> bool {
+    if from.scheme() != "https" || to.scheme() == "https" {
+        return true;
+    }
+    let host = to.host_str().filter(|_| to.scheme() == "http" && to.host() == from.host());
+    if let Some(host) = host {
+        log::warn!("`{host}` refers to itself with `http://`, so the connection is not encrypted");
+    }
+    host.is_some()
+}
+
 /// Checks that `url` uses http or https.
 pub(super) fn check_scheme(url: &Url) -> Result<(), HttpError> {
     match url.scheme() {
@@ -24,7 +38,7 @@ pub(super) fn redirect_target(base: &Url, location: &[u8]) -> Result<Url, HttpEr
     let Some(target) = target else {
         return Err(HttpError::BadRedirect { from: RedactedUrl::of(base) });
     };
-    if target.scheme() == "https" || (target.scheme() == "http" && base.scheme() == "http") {
+    if matches!(target.scheme(), "http" | "https") && may_refer_to(base, &target) {
         return Ok(target);
     }
     Err(HttpError::InsecureRedirect { from: RedactedUrl::of(base), to: RedactedUrl::of(&target) })
@@ -63,10 +77,15 @@ mod tests {
     }
 
     #[test]
-    fn refuses_redirect_from_https_to_http_even_on_loopback() {
-        for location in ["http://example.com/", "http://127.0.0.1/"] {
-            let error = redirect_target(&url("https://example.com/"), location.as_bytes());
-            assert!(matches!(error, Err(HttpError::InsecureRedirect { .. })), "{location}");
+    fn redirect_from_https_to_http_must_stay_on_its_host() {
+        for (location, is_followed) in [
+            ("http://example.com/", true),
+            ("http://EXAMPLE.com:8080/", true),
+            ("http://files.example.com/", false),
+            ("http://127.0.0.1/", false),
+        ] {
+            let target = redirect_target(&url("https://example.com/"), location.as_bytes());
+            assert_eq!(target.is_ok(), is_followed, "{location}");
         }
     }
 

@@ -2,7 +2,7 @@
 //!
 //! Hostile input: the document and the redirects of any host that an address names. The answer is
 //! capped at 1 MiB, must have a JSON content type, and must be a single JSON object. Redirects are
-//! counted and never lead from https to http (`http`). The token is sent only to the host itself.
+//! counted and never lead to http on another host (`http`). The token is sent only to the host itself.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::http::{Answer, Client, GetRequest, Memo, RetryPolicy};
 use crate::registry::json_setting::json_of_setting;
 use crate::registry::media_type::media_type;
 use crate::registry::{DiscoveryError, Services};
-use crate::secret::{RedactedUrl, Secret};
+use crate::secret::{RedactedUrl, Secret, hide_tokens_in_path};
 
 /// `terraform` and `tofu` refuse longer documents (facts/providers 1.9).
 const DOCUMENT_CAP: u64 = 1 << 20;
@@ -52,6 +52,10 @@ impl DiscoveryClient {
             Tool::Terraform => 3,
             Tool::Tofu => 10,
         };
+        for (host, block) in &overrides {
+            let urls = block.services.values().filter_map(|it| host.url("/").join(&text(it)?).ok());
+            urls.for_each(|url| hide_tokens_in_path(&url));
+        }
         Self { http, credentials, overrides, max_redirects, retry, known: Memo::default() }
     }
 

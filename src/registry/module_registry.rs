@@ -18,12 +18,12 @@ use url::Url;
 
 use crate::address::{Hostname, ModuleAddr, ModuleSource, RemoteModule, Tool};
 use crate::document::{JsonError, ModuleDownloadAnswer, ModuleVersionsAnswer, ServicePath};
-use crate::http::{Answer, Client, Memo, RetryPolicy, SpecifiedBy, is_same_realm};
+use crate::http::{Answer, Client, Memo, RetryPolicy, SpecifiedBy, is_same_realm, may_refer_to};
 use crate::registry::call::{Call, Caller, Reply};
 use crate::registry::{
     CallError, DiscoveryClient, ModuleRegistryError, NamedModule, RegistryKind, ServiceId,
 };
-use crate::secret::{RedactedUrl, Secret, masked_url};
+use crate::secret::{RedactedUrl, Secret, masked_url, without_known_secrets};
 use crate::version::ModuleVersion;
 
 /// Real `versions` answers have a few hundred kilobytes, including the readme texts.
@@ -113,12 +113,13 @@ impl ModuleRegistryClient {
         Ok(*self.published.get_or_ask(key, ask).await?)
     }
 
-    /// The path of the provider registry of `host`, if it is on the host itself.
+    /// The path of the provider registry of `host`, if it is on the host itself and has no token in it.
     pub async fn path_of_providers(&self, host: &Hostname) -> Option<ServicePath> {
         let services = self.caller.discovery.services(host).await.ok()?;
         let url = services.url(ServiceId::PROVIDERS_V1).ok()?;
         let is_there = is_same_realm(&host.url("/"), &url);
-        is_there.then(|| url.path().parse().ok())?
+        let has_no_token = without_known_secrets(url.path()) == url.path();
+        (is_there && has_no_token).then(|| url.path().parse().ok())?
     }
 
     async fn ask_versions(
@@ -263,7 +264,7 @@ fn resolve(
     let ModuleSource::Remote(module) = source else {
         return Err("it is not the address of a package");
     };
-    match module.refused_from(answered) {
+    match module.refused_from_server(|to| may_refer_to(answered, to)) {
         Some(reason) => Err(reason),
         None => Ok(module),
     }
@@ -272,7 +273,7 @@ fn resolve(
 fn direct_url(asked: &Url, answered: &Url, location: &str) -> Result<Url, &'static str> {
     let url = asked.join(location).map_err(|_| "it is not a URL")?;
     match (url.scheme(), url.fragment()) {
-        ("http", None) if answered.scheme() == "https" => {
+        ("http", None) if !may_refer_to(answered, &url) => {
             Err("it leads from https to an unencrypted connection")
         }
         ("http" | "https", None) => Ok(url),
@@ -308,6 +309,19 @@ mod tests {
         for (from, is_taken) in [(&asked, true), (&answered, false)] {
             assert_eq!(resolve(&asked, from, "http://o/a.zip", Tool::Tofu).is_ok(), is_taken);
             assert_eq!(direct_url(&asked, from, "http://o/a.zip").is_ok(), is_taken);
+        }
+    }
+
+    #[test]
+    fn plain_http_is_accepted_on_the_registrys_own_host() {
+        for (location, is_accepted) in [
+            ("http://example.com/a.zip", true),
+            ("git::http://example.com:8080/a.git", true),
+            ("git::git://example.com/a.git", false),
+            ("http://example.com@other.example/a.zip", false),
+            ("git::http://example.com\\@other.example/a.git", false),
+        ] {
+            assert_eq!(resolved(location).is_ok(), is_accepted, "{location}");
         }
     }
 

@@ -7,8 +7,8 @@
 //! - The token of the mirror's host is sent only with the two JSON calls. It is dropped when a
 //!   redirect changes scheme, host or port (`http`).
 //! - An archive's URL may point to any host (facts 8.6), but not to a file. Plain http, where
-//!   others can replace the archive, is accepted only if the mirror lists a hash; the caller
-//!   verifies the archive with it.
+//!   others can replace the archive, is accepted only on the mirror's own host, or if the mirror
+//!   lists a hash; the caller verifies the archive with it.
 //! - Names are normalised before they become parts of URLs, so that no name can escape the mirror's
 //!   base URL.
 
@@ -20,10 +20,10 @@ use crate::address::{Hostname, ProviderAddr};
 use crate::auth::Credentials;
 use crate::document::{ArchiveEntry, JsonDocumentError, MirrorIndex, PackageId, VersionDocument};
 use crate::hash::PackageHash;
-use crate::http::{Answer, Client, GetRequest, Memo, RetryPolicy};
+use crate::http::{Answer, Client, GetRequest, Memo, RetryPolicy, may_refer_to};
 use crate::registry::NetworkMirrorError;
 use crate::registry::media_type::media_type;
-use crate::secret::RedactedUrl;
+use crate::secret::{RedactedUrl, hide_tokens_in_path};
 
 /// 10,000 versions take about 200 KiB.
 const INDEX_CAP: u64 = 8 << 20;
@@ -57,6 +57,7 @@ pub struct NetworkMirrorClient {
 impl NetworkMirrorClient {
     /// Creates a client for the mirror at `base`, an https URL.
     pub fn new(http: Client, base: Url, credentials: Arc<Credentials>, retry: RetryPolicy) -> Self {
+        hide_tokens_in_path(&base);
         Self { http, base, credentials, retry, indexes: Memo::default(), versions: Memo::default() }
     }
 
@@ -233,7 +234,7 @@ fn archive_url(
         id: id(),
         got: entry.url.chars().take(200).collect(),
     })?;
-    if url.scheme() == "http" && entry.hashes.is_empty() {
+    if url.scheme() == "http" && entry.hashes.is_empty() && !may_refer_to(base, &url) {
         let url = RedactedUrl::of(&url);
         return Err(NetworkMirrorError::Unprotected { id: id(), url });
     }
@@ -277,7 +278,7 @@ mod tests {
             assert!(url(refused).is_err(), "{refused}");
         }
         let unhashed = |value| archive_url(&id, &base, &ArchiveEntry::new(value, []));
-        assert!(unhashed("c.zip").is_ok());
+        assert!(unhashed("c.zip").is_ok() && unhashed("http://m.example/c").is_ok());
         let refused = unhashed("http://o.example/c").unwrap_err();
         assert!(matches!(refused, NetworkMirrorError::Unprotected { .. }));
     }

@@ -9,6 +9,7 @@ use crate::address::Hostname;
 use crate::document::{
     JsonError, LoginService, LoginServiceError, Node, keeps_secrets, resolve_service_url,
 };
+use crate::http::may_refer_to;
 use crate::registry::DiscoveryError;
 use crate::secret::RedactedUrl;
 
@@ -138,8 +139,9 @@ impl Services {
         };
         let url = resolve_service_url(&self.base, value).map_err(|bad| refused(bad.reason()))?;
         // A user may configure a service without TLS in a `host` block. A document received over
-        // https may not announce one.
-        if !self.hops.is_empty() && !keeps_secrets(&url) {
+        // https may only announce one on its own host, because the service gets the token (promise 5).
+        if !self.hops.is_empty() && !keeps_secrets(&url) && !may_refer_to(&self.host.url("/"), &url)
+        {
             return Err(refused("it leads from https to an unencrypted connection"));
         }
         Ok(url)
@@ -202,11 +204,14 @@ mod tests {
     }
 
     #[test]
-    fn document_that_came_by_https_names_no_service_without_tls() {
+    fn document_that_came_by_https_names_no_other_host_without_tls() {
         let asked = vec![RedactedUrl::of(&"https://example.com/".parse().unwrap())];
-        for (value, is_refused) in
-            [("http://example.com/v1/", true), ("http://127.0.0.1/v1/", false), ("/v1/", false)]
-        {
+        for (value, is_refused) in [
+            ("http://example.net/v1/", true),
+            ("http://example.com/v1/", false),
+            ("http://127.0.0.1/v1/", false),
+            ("/v1/", false),
+        ] {
             let services = services(value).found_by(asked.clone());
             let url = services.url(ServiceId::PROVIDERS_V1);
             assert_eq!(url.is_err(), is_refused, "{value}");

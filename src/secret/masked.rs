@@ -35,9 +35,10 @@ const PAIR_STARTS: [char; 3] = ['?', '&', '#'];
 /// cannot read in this way. If its line breaks were lost, it is a whole private key.
 const QUOTED_BYTES: usize = 100;
 
-/// Masks the secrets of all URLs in a text, e.g. the output of another program, and quoted bytes.
+/// Masks the secrets of all URLs in a text, e.g. the output of another program, known secrets, and
+/// quoted bytes.
 pub fn masked(text: &str) -> String {
-    let text = masked_urls(text);
+    let text = masked_urls(&super::without_known_secrets(text));
     let mut parts = text.split('[');
     let start = parts.next().unwrap_or_default().to_owned();
     parts.fold(start, |shown, part| {

@@ -1,7 +1,11 @@
 //! Who gets a token, and that nobody ever sees it.
 
+use super::module_scene::{call, file};
 use super::scene::{HOST, LINUX, Scene, shows};
+use crate::support::archive::zip;
 use crate::support::registry::paths;
+use crate::support::server::Transport;
+use crate::support::tree;
 use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestRegistry, TestServer};
 
 const NET: &str = "registry.example.test/acme/net";
@@ -206,4 +210,76 @@ fn password_of_netrc_goes_to_archives_alone() {
         let verbose = scene.run(["install", "--platform", LINUX, "-vv", "--no-cache"]);
         shows_no_token(&verbose);
     }
+}
+
+#[test]
+fn tofu_uses_netrc_for_module_archives_also_over_plain_http() {
+    let (scene, files) =
+        (Scene::of([net()]), TestServer::builder().transport(Transport::Plain).start());
+    files.route("/m.zip", Reply::file("application/zip", zip(&[file("main.tf", "")])));
+    let netrc = format!("machine {} login user password {TOKEN} # for CI\n", files.host());
+    std::fs::write(scene.cx.home().join(".netrc"), netrc).unwrap();
+    scene.cx.write("main.tf", call("m", &files.url("/m.zip")));
+    scene.run(["install", "--tool", "tofu"]).expect_code(0);
+    assert_eq!(authorized(&files), ["GET /m.zip"]);
+}
+
+/// Publishes the module `acme/net/any` 1.0.0 at `location`, and calls it.
+fn call_module_at(scene: &Scene, location: &str) {
+    super::mirror_modules::publish(scene, "acme/net/any", &["1.0.0"], &[file("main.tf", "")]);
+    let reply = Reply::status(204).header("X-Terraform-Get", location);
+    scene.registry.route("/v1/modules/acme/net/any/1.0.0/download", reply);
+    scene.cx.write("main.tf", call("m", &format!("{HOST}/acme/net/any")));
+}
+
+#[test]
+fn plain_http_on_the_registrys_own_host_works_with_a_warning() {
+    let (scene, files) =
+        (super::mirror_modules::scene(), TestServer::builder().transport(Transport::Plain).start());
+    files.route("/m.zip", Reply::file("application/zip", zip(&[file("main.tf", "")])));
+    call_module_at(&scene, &files.url("/m.zip"));
+    let outcome = scene.run(["install"]).expect_code(0);
+    assert!(outcome.stderr.contains("warning: `localhost` refers to itself"), "{outcome}");
+}
+
+#[test]
+fn token_that_a_registry_puts_into_a_url_is_used_but_neither_shown_nor_stored() {
+    let path = format!("/files/{TOKEN}/a.zip");
+    let url = path.clone();
+    let spec = net().edit_download(move |document| document["download_url"] = url.clone().into());
+    let scene = with_token(Scene::of([spec]));
+    let archive = scene.registry.archive_bytes("acme/net", "1.0.0", LINUX);
+    scene.registry.route(&path, Reply::file("application/zip", archive));
+    shows_no_token(&scene.mirror(["-vv", NET]).expect_code(0));
+    stores_no_token(&scene);
+
+    let scene = with_token(super::mirror_modules::scene());
+    scene.registry.route(&path, Reply::file("application/zip", zip(&[file("main.tf", "")])));
+    call_module_at(&scene, &path);
+    for command in [&["install", "-vv"][..], &["lock"], &["mirror", "--root=.", "--to=mirror"]] {
+        shows_no_token(&scene.cx.run(command).expect_code(0));
+    }
+    stores_no_token(&scene);
+}
+
+fn stores_no_token(scene: &Scene) {
+    for dir in [scene.cx.work(), scene.cx.cache()] {
+        for name in tree::names(&dir) {
+            let bytes = std::fs::read(dir.join(&name)).unwrap_or_default();
+            assert!(!String::from_utf8_lossy(&bytes).contains(TOKEN), "{name}");
+        }
+    }
+}
+
+#[test]
+fn token_in_the_path_of_a_host_block_is_not_shown() {
+    let mut scene = Scene::of([net()]);
+    let url = scene.registry.url(&format!("/v1/providers/{TOKEN}/"));
+    scene.cx.config(&format!(
+        "host \"a.example.test\" {{\n services = {{ \"providers.v1\" = \"{url}\" }}\n}}\n"
+    ));
+    for command in ["versions", "explain"] {
+        shows_no_token(&scene.run([command, "-vv", "a.example.test/acme/net"]));
+    }
+    assert!(scene.registry.request_lines()[0].contains(TOKEN));
 }

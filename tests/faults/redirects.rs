@@ -17,7 +17,7 @@ fn loops_are_left() {
 }
 
 #[test]
-fn plain_http_is_never_asked() {
+fn plain_http_on_another_host_is_never_asked() {
     let plain = TestServer::builder().transport(Transport::Plain).start();
     let ends = Ends::Badly {
         code: 13,
@@ -25,7 +25,7 @@ fn plain_http_is_never_asked() {
         advises: "the server is misconfigured",
     };
     let rows = ROUTES.map(|route| {
-        let target = plain.url(&route.path());
+        let target = plain.numeric_url() + &route.path();
         case("to http", route, When::Always, Fault::Redirect(target), ends)
     });
     run(&rows);

@@ -116,8 +116,8 @@ fn entries_of(settings: &OciSettings) -> Vec<Entry> {
                 password: password.clone(),
             }),
             OciAccess::Tokens { access, refresh } => LoginSource::Login(OciLogin::Token {
-                access: usable(access.clone()),
-                refresh: usable(refresh.clone()),
+                access: usable(access),
+                refresh: usable(refresh),
             }),
             OciAccess::Helper(name) => helper(name, &block.place),
         };

@@ -156,7 +156,7 @@ impl Form {
         if let Some(refusal) = self.refusal() {
             return Err(TokenResponseError::Refused(refusal));
         }
-        let token = self.text("access_token");
+        let token = self.text("access_token").map(str::trim).filter(|token| !token.is_empty());
         let token = token.ok_or(TokenResponseError::MissingToken)?;
         if token.contains(char::is_control) {
             return Err(TokenResponseError::UnusableToken);

@@ -71,10 +71,10 @@ async fn certificate_for_another_name_is_refused() {
 }
 
 #[tokio::test]
-async fn refuses_redirect_from_https_to_http() {
+async fn refuses_redirect_from_https_to_http_on_another_host() {
     let plain = Server::start(|_, _| Reaction::answer(200, &[], "ok")).await;
     let (acceptor, _root, ca) = authority("127.0.0.1");
-    let location = plain.url("/").to_string();
+    let location = plain.url("/").as_str().replace("127.0.0.1", "localhost");
     let server = Server::start_tls(acceptor, move |_, _| Reaction::redirect(&location)).await;
     let error = trusting(ca).get(&GetRequest::new(server.url("/"), 10)).await.unwrap_err();
     assert!(matches!(error, HttpError::InsecureRedirect { .. }), "{error}");

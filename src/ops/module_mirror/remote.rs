@@ -18,7 +18,7 @@ use crate::http::SpecifiedBy;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::{Action, Effect};
 use crate::registry::NamedModule;
-use crate::secret::masked_url;
+use crate::secret::{masked_url, without_known_secrets};
 use crate::source::{
     Checkout, CheckoutPart, GitSource, GotModule, ModuleFetchError, Publication, RepositoryChange,
     RepositoryUpdate, Requests, ServedRepository, acceptable_redirection, find_subdir, is_archive,
@@ -132,7 +132,7 @@ impl Packages<'_> {
         let known = self.evidence_of(&self.store.archive(&place)).await?;
         expect_asked(&known, &asked, &place)?;
         let mut evidence = asked.evidence();
-        evidence.location = Some(next.module.redacted());
+        evidence.location = Some(without_known_secrets(&next.module.redacted()));
         self.in_store(move |store| store.put_redirection(&lock, &place, &evidence)).await?;
         Ok(())
     }

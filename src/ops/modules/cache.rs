@@ -15,7 +15,7 @@ use crate::ops::modules::packages::PackageOrigin;
 use crate::ops::packages::cached::usable;
 use crate::package::ChecksumSource;
 use crate::registry::NamedModule;
-use crate::secret::RedactedUrl;
+use crate::secret::{RedactedUrl, without_known_secrets};
 use crate::source::{GitSource, ModuleFetchError, ModuleGetter};
 use crate::store::{ModuleCache, ModuleKey, PackageCache, StoreError};
 
@@ -187,7 +187,7 @@ impl PackageOrigin {
     /// The source without secrets, for messages.
     pub(in crate::ops) fn redacted(&self) -> String {
         match self {
-            Self::Source(module) => module.module.redacted(),
+            Self::Source(module) => without_known_secrets(&module.module.redacted()),
             Self::Direct(archive) => RedactedUrl::of(&archive.url).to_string(),
             Self::Cached { source, .. } => source.clone(),
         }

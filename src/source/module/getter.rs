@@ -20,7 +20,7 @@ use crate::disk::{DiskError, RootedPath, TempDir, TempFile, on_blocking_pool};
 use crate::document::PackageIdentity;
 use crate::failure::ExitCode;
 use crate::hash::Sha256Digest;
-use crate::http::{Client, RetryPolicy, SpecifiedBy};
+use crate::http::{Client, RetryPolicy, SpecifiedBy, may_refer_to};
 use crate::package::{ModuleLimits, unpack_module};
 use crate::registry::{DirectArchive, NamedModule, OciRegistry};
 use crate::source::module::bucket::ModuleBucket;
@@ -234,7 +234,7 @@ pub fn acceptable_redirection(
     next: NamedModule,
 ) -> Result<NamedModule, ModuleFetchError> {
     let asked = Url::parse(url).map_err(|_| ModuleFetchError::BadUrl)?;
-    match next.module.refused_from(&asked) {
+    match next.module.refused_from_server(|to| may_refer_to(&asked, to)) {
         Some(reason) => {
             Err(ModuleFetchError::RefusedRedirection { to: next.module.redacted(), reason })
         }

@@ -1,0 +1,90 @@
+//! The secrets that are known to occur in data, where their position does not give them away: a
+//! token that a server repeats, or one in the path of a URL (promise 5).
+//!
+//! The data stays as it is. These secrets are masked when a text is printed or recorded.
+
+use std::collections::BTreeSet;
+use std::sync::{PoisonError, RwLock};
+
+use url::Url;
+use url::form_urlencoded::byte_serialize;
+
+use super::{Secret, masked_at};
+
+static KNOWN: RwLock<BTreeSet<String>> = RwLock::new(BTreeSet::new());
+
+impl Secret {
+    /// Masks this secret in all later output if `data` contains it. A short secret could be part
+    /// of any text by chance, and is left alone.
+    pub fn hide_if_in(&self, data: &[u8]) {
+        let encoded = Self::new(byte_serialize(self.0.as_bytes()).collect::<String>());
+        let forms = [self, &encoded];
+        if !self.is_short() && forms.iter().any(|form| form.masked_in(data.to_vec()) != data) {
+            hide(forms.map(|form| form.0.clone()));
+        }
+    }
+}
+
+/// Masks the tokens in the path of a configured URL in all later output. Some repository managers
+/// expect them there.
+pub fn hide_tokens_in_path(url: &Url) {
+    hide(tokens_in(url.path()).map(str::to_owned));
+}
+
+/// Masks the known secrets in a text.
+pub fn without_known_secrets(text: &str) -> String {
+    let known = KNOWN.read().unwrap_or_else(PoisonError::into_inner);
+    masked_at(text, known.iter().flat_map(|secret| Secret::new(secret).places_in(text)).collect())
+}
+
+fn hide(secrets: impl IntoIterator<Item = String>) {
+    KNOWN.write().unwrap_or_else(PoisonError::into_inner).extend(secrets);
+}
+
+/// The segments that follow the usual end of a service's path, and long ones that are not names.
+fn tokens_in(path: &str) -> impl Iterator<Item = &str> {
+    let ends = ["/v1/providers/", "/v1/modules/"];
+    let (start, rest) = ends.iter().find_map(|end| path.split_once(end)).unwrap_or((path, ""));
+    let is_odd =
+        |segment: &&str| segment.len() >= 12 && !segment.split(['-', '_', '.']).all(is_word);
+    let appended = rest.split('/').filter(|segment| !Secret::new(*segment).is_short());
+    start.split('/').filter(is_odd).chain(appended)
+}
+
+/// Whether the text reads like `terraform`, `MyCompany`, `PROD` or `team12`.
+fn is_word(text: &str) -> bool {
+    let letters = text.trim_end_matches(|c: char| c.is_ascii_digit());
+    let capitals = letters.bytes().filter(u8::is_ascii_uppercase).count();
+    letters.bytes().all(|byte| byte.is_ascii_alphabetic())
+        && letters.len() < 20
+        && text.len() - letters.len() <= 4
+        && (capitals <= 1 + letters.len() / 5 || capitals == letters.len())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tokens_in_a_path_are_told_from_names() {
+        for (path, token) in [
+            ("/repository/tf/v1/providers/aW52ZW50ZWQtdG9rZW4/", Some("aW52ZW50ZWQtdG9rZW4")),
+            ("/v1/modules/open-sesame/", Some("open-sesame")),
+            ("/t/0f8fad5b-d9cb-469f-a165/providers/", Some("0f8fad5b-d9cb-469f-a165")),
+            ("/YWRtaWbYWRtaWbxMjM/v1/modules/", Some("YWRtaWbYWRtaWbxMjM")),
+            ("/artifactory/api/terraform/MyCompany-PROD-team12/v1/providers/", None),
+            ("/api/v4/packages/terraform/modules/v1/", None),
+        ] {
+            assert!(tokens_in(path).eq(token), "{path}");
+        }
+    }
+
+    #[test]
+    fn secret_is_masked_once_data_has_repeated_it() {
+        let (secret, text) = (Secret::new("known/by=this-test"), "known/by=this-test");
+        secret.hide_if_in(b"other data");
+        assert_eq!(without_known_secrets(text), text);
+        secret.hide_if_in(b"/files/known%2Fby%3Dthis-test/a.zip");
+        assert_eq!(without_known_secrets(&format!("{text} known%2Fby%3Dthis-test")), "*** ***");
+    }
+}
