@@ -30,7 +30,6 @@ impl Failure for ExchangeError {
                 | TokenResponseError::Status { .. }
                 | TokenResponseError::Malformed { .. }
                 | TokenResponseError::NotAnObject
-                | TokenResponseError::TooManyValues(_)
                 | TokenResponseError::MissingToken
                 | TokenResponseError::UnusableToken
                 | TokenResponseError::Expiry => ExitCode::Remote,

@@ -29,7 +29,7 @@ pub struct CredentialsFile {
 pub enum CredentialsFileError {
     #[error("the file is not valid JSON")]
     Syntax(#[source] serde_json::Error),
-    #[error("the file is too large or too deeply nested")]
+    #[error("the file is too deeply nested")]
     TooMuch,
     #[error("the file is not a JSON object")]
     NotAnObject,

@@ -56,7 +56,6 @@ impl EvidenceFiles {
         self,
         reader: &mut RecordReader,
     ) -> Result<BTreeMap<Platform, Record>, JsonDocumentError> {
-        reader.take_room(&self.evidence)?;
         let document: Document = parse(&self.evidence)?;
         check_format_version(&document.format_version)?;
         let Origin { shasums_url, signature_url } = document.origin;

@@ -14,7 +14,6 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use crate::document::go_json::is_same_name;
-use crate::document::json_weight::{TooManyValues, weigh};
 use crate::failure::{Advice, ExitCode, Failure};
 
 /// The members of an object, ordered bytewise by key.
@@ -30,7 +29,6 @@ pub(super) struct Object {
 impl Object {
     /// Parses the first JSON value in `document`. Text after it is ignored (facts/providers 8.5).
     pub(super) fn parse(document: &[u8]) -> Result<Self, JsonDocumentError> {
-        weigh(document)?;
         let mut values = serde_json::Deserializer::from_slice(document).into_iter::<Value>();
         match values.next() {
             Some(Ok(value)) => Self::of(String::new(), value),
@@ -203,8 +201,8 @@ pub enum JsonDocumentError {
         /// Names the member, and contains the line and column.
         source: serde_json::Error,
     },
-    #[error(transparent)]
-    TooManyValues(#[from] TooManyValues),
+    #[error("the document contains too many values")]
+    TooManyValues,
     #[error("the document must be an object, not {found}")]
     NotAnObject {
         /// The actual type, with its article.
@@ -239,7 +237,7 @@ impl Failure for JsonDocumentError {
             Self::Empty
             | Self::Syntax { .. }
             | Self::Unexpected { .. }
-            | Self::TooManyValues(_)
+            | Self::TooManyValues
             | Self::NotAnObject { .. }
             | Self::WrongKind { .. }
             | Self::Missing { .. }

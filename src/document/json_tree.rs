@@ -2,7 +2,7 @@
 //! kept exactly.
 //!
 //! The file belongs to the user, but other programs write to it. Nesting that would exhaust the
-//! stack and trees that would exhaust the memory are refused.
+//! stack is refused.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -11,7 +11,6 @@ use serde::de::Error as _;
 use serde_json::value::RawValue;
 
 use crate::document::go_json::pairs_of;
-use crate::document::json_weight::weigh;
 
 /// The maximum nesting, which real documents never reach.
 const DEEPEST: usize = 64;
@@ -32,7 +31,7 @@ pub enum TreeError {
     /// The text is not JSON, or there is more text after the first value.
     #[error(transparent)]
     Syntax(#[from] serde_json::Error),
-    #[error("the document is too large or too deeply nested")]
+    #[error("the document is too deeply nested")]
     TooMuch,
 }
 
@@ -55,7 +54,6 @@ impl Tree {
     }
 
     fn read(text: &[u8], repeated: Repeated) -> Result<Self, TreeError> {
-        weigh(text).map_err(|_| TreeError::TooMuch)?;
         Self::of(serde_json::from_slice(text)?, DEEPEST, repeated)
     }
 
@@ -158,11 +156,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn deep_nesting_and_floods_are_refused() {
+    fn deep_nesting_is_refused() {
         let deep = format!("{}{}", "[".repeat(100_000), "]".repeat(100_000));
         assert!(matches!(Tree::parse(deep.as_bytes()), Err(TreeError::TooMuch)));
-        let flood = format!("[{}0]", "{},".repeat(200_000));
-        assert!(matches!(Tree::parse(flood.as_bytes()), Err(TreeError::TooMuch)));
     }
 
     #[test]

@@ -12,7 +12,6 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use crate::document::json::{self, JsonDocumentError};
-use crate::document::json_weight::weigh;
 use crate::document::{JsonError, Node};
 use crate::version::ModuleVersion;
 
@@ -63,7 +62,6 @@ impl ModuleVersionsAnswer {
     }
 
     pub fn parse_own(document: &[u8]) -> Result<Self, JsonDocumentError> {
-        weigh(document)?;
         let answer = Self::parse(document).ok().flatten().unwrap_or_default();
         json::refuse_other_text(document, &answer.render())?;
         Ok(answer)
@@ -141,12 +139,5 @@ mod tests {
         for body in ["", "<html>", "{\"location\":1}", "{\"use_registry_credentials\":\"x\"}"] {
             assert!(parse(body).is_err(), "{body}");
         }
-    }
-
-    #[test]
-    fn a_mirrors_list_without_end_is_refused() {
-        let list = format!("[{}0]", "{},".repeat(1 << 20));
-        let problem = ModuleVersionsAnswer::parse_own(list.as_bytes());
-        assert!(matches!(problem, Err(JsonDocumentError::TooManyValues(_))), "{problem:?}");
     }
 }

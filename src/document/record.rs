@@ -4,8 +4,6 @@
 //! The format is our own: a JSON object with `"format_version": "1.0"`. Others may be able to write
 //! to the mirror, so a record is only a claim. Known attacks, and the answer to each:
 //! - *Names that leave the mirror*: no name in a record is used as a path.
-//! - *Thousands of records with large documents*: equal parts are kept once, and [`DocumentRoom`]
-//!   limits the sum.
 //! - *Secrets in URLs*: URLs are masked before they are recorded.
 
 use std::collections::{BTreeSet, HashSet};
@@ -17,16 +15,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use url::Url;
 
-use super::json_weight::{TooManyValues, memory_for};
-use super::{DocumentRoom, JsonDocumentError, SigningKey, Verdict};
+use super::{JsonDocumentError, SigningKey, Verdict};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::secret::RedactedUrl;
 
 const FORMAT_VERSION: &str = "1.0";
 const KNOWN_MAJOR: &str = "1";
 
-/// The memory for one document. A run holds hundreds at once.
-const LARGEST: usize = 1 << 20;
 /// For the texts that errors and reports keep of each package.
 const LONGEST_TEXTS: usize = 4 << 10;
 
@@ -95,12 +90,7 @@ impl Record {
     pub fn of_bounded_size(self) -> Result<Self, JsonDocumentError> {
         let h1 = self.h1.as_ref().map(PackageHash::as_str);
         let texts = json!([self.filename, h1, self.verdict, self.protocols]).to_string();
-        if texts.len() > LONGEST_TEXTS { Err(TooManyValues.into()) } else { Ok(self) }
-    }
-
-    /// The memory that it needs besides its release, which other records may share.
-    pub fn own_memory(&self) -> usize {
-        memory_for(Self { release: None, ..self.clone() }.render().as_bytes())
+        if texts.len() > LONGEST_TEXTS { Err(JsonDocumentError::TooManyValues) } else { Ok(self) }
     }
 }
 
@@ -109,28 +99,17 @@ impl Release {
     pub fn masked(url: &Url) -> String {
         RedactedUrl::of(url).to_string()
     }
-
-    /// The memory for the parts that equal records share.
-    pub fn memory(&self) -> usize {
-        let keys = self.signing_keys.iter().map(|key| key.ascii_armor.len());
-        let texts = self.trusted_keys.iter().chain([&self.shasums_url, &self.signature_url]);
-        self.shasums.len()
-            + self.signature.len()
-            + keys.chain(texts.map(String::len)).sum::<usize>()
-    }
 }
 
 /// Reads the records of one provider and keeps their equal parts once.
 #[derive(Debug, Default)]
 pub struct RecordReader {
-    room: DocumentRoom,
     releases: HashSet<Arc<Release>>,
     keys: HashSet<Arc<Vec<SigningKey>>>,
 }
 
 impl RecordReader {
     pub fn read(&mut self, document: &[u8]) -> Result<Record, JsonDocumentError> {
-        self.take_room(document)?;
         let document: Document = parse(document)?;
         check_format_version(&document.format_version)?;
         let release = document.release.map(ReleaseDocument::read).transpose()?;
@@ -149,15 +128,9 @@ impl RecordReader {
         .of_bounded_size()
     }
 
-    /// Whether the records need more memory than those of most providers.
-    pub fn is_large(&self) -> bool {
-        self.room.is_large()
-    }
-
     /// The same release in the memory of an earlier record, if there is one.
     pub fn shared(&mut self, mut release: Release) -> Arc<Release> {
         if let Some(known) = self.releases.get(&release) {
-            self.room.give_back(release.memory());
             return Arc::clone(known);
         }
         match self.keys.get(&release.signing_keys) {
@@ -167,12 +140,6 @@ impl RecordReader {
         let release = Arc::new(release);
         self.releases.insert(Arc::clone(&release));
         release
-    }
-
-    /// Takes room for a document that is read in another way.
-    pub fn take_room(&mut self, document: &[u8]) -> Result<(), JsonDocumentError> {
-        self.room.take(document)?;
-        if memory_for(document) > LARGEST { Err(TooManyValues.into()) } else { Ok(()) }
     }
 }
 

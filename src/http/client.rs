@@ -216,10 +216,6 @@ impl Client {
             let url = RedactedUrl::of(url);
             return Err(HttpError::Offline { url });
         }
-        if self.budget(url).is_hopeless() {
-            let url = RedactedUrl::of(url);
-            return Err(HttpError::SilentHosts { url });
-        }
         let (access, _) = self.admit(url, by).await?;
         pool.client(Way { access, proxy: options.proxies.for_url(url).cloned() }, options)
     }

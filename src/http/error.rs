@@ -58,8 +58,6 @@ pub enum HttpError {
     BadRedirect { from: RedactedUrl },
     #[error("cannot request `{url}` with `--offline`")]
     Offline { url: RedactedUrl },
-    #[error("`{url}` is not requested, because too many other hosts did not respond")]
-    SilentHosts { url: RedactedUrl },
     /// A public document contains a URL that is only reachable from this network.
     #[error("`{url}` is on a private network, and you did not name it yourself")]
     InnerNetwork {
@@ -157,7 +155,6 @@ impl Failure for HttpError {
             Self::NoBucketCredentials => ExitCode::Authentication.into(),
             Self::InnerNetwork { place, .. } => ExitCode::Remote.hint(allow_hint(place)),
             Self::Offline { .. } => ExitCode::NotFound.into(),
-            Self::SilentHosts { .. } => ExitCode::Remote.hint("check your network and proxy"),
             Self::NoCertificate { .. } | Self::BadCertificate { .. } => ExitCode::Local
                 .hint("`--ca-file` and `--client-cert` need certificates in PEM format"),
             Self::NoPrivateKey { .. } | Self::BadIdentity { .. } => ExitCode::Local

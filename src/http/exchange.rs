@@ -112,11 +112,6 @@ impl AttemptError {
         Self::Status { url: RedactedUrl::of(url), status, asked }
     }
 
-    /// Whether the connection failed before the response was complete.
-    pub(super) fn is_transport(&self) -> bool {
-        matches!(self, Self::Transport { .. })
-    }
-
     pub(super) fn is_passing(&self) -> bool {
         match self {
             Self::Transport { source, .. } => source.kind().is_passing(),

@@ -7,7 +7,6 @@
 //! that number. This way, a host with a fixed rate limit is not overloaded again and again.
 
 use std::collections::HashMap;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -18,8 +17,6 @@ use url::Url;
 #[derive(Debug, Default)]
 pub(super) struct HostBudgets {
     hosts: Mutex<HashMap<String, Arc<HostBudget>>>,
-    /// How many hosts were given up without any answer.
-    silent: Arc<AtomicUsize>,
 }
 
 impl HostBudgets {
@@ -28,9 +25,7 @@ impl HostBudgets {
         let port = url.port_or_known_default().unwrap_or_default();
         let host = format!("{}:{port}", url.host_str().unwrap_or_default());
         let mut hosts = self.hosts.lock().unwrap_or_else(PoisonError::into_inner);
-        let new =
-            || Arc::new(HostBudget { silent: Arc::clone(&self.silent), ..HostBudget::default() });
-        Arc::clone(hosts.entry(host).or_insert_with(new))
+        Arc::clone(hosts.entry(host).or_default())
     }
 }
 
@@ -38,30 +33,16 @@ impl HostBudgets {
 pub(super) struct HostBudget {
     state: Mutex<State>,
     changed: Notify,
-    silent: Arc<AtomicUsize>,
 }
 
 /// The maximum number of successful responses needed to raise the limit by one.
 const MOST_CAUTION: usize = 64;
 
-/// How long a host may keep all requests of a run waiting.
-const PATIENCE: Duration = Duration::from_secs(300);
-
-/// How much of that time each answer gives back. Honest hosts send many answers between two waits.
-const REWARD: Duration = Duration::from_secs(2);
-
-/// The number of silent hosts after which no new one is asked. A stranger's configuration can name
-/// thousands, and each costs a minute.
-const MOST_SILENT: usize = 50;
-
 #[derive(Debug)]
 struct State {
-    contact: Contact,
     at_once: usize,
     in_flight: usize,
     not_before: Option<Instant>,
-    /// How long the host has made requests wait, less a reward for each answer.
-    waited: Duration,
     /// Successful responses since `at_once` last changed, and how many are needed to raise it.
     praise: usize,
     caution: usize,
@@ -69,23 +50,12 @@ struct State {
     serves_pieces: bool,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Contact {
-    /// No request has ended yet.
-    None,
-    Answered,
-    /// All tries of a request have failed without an answer.
-    Silent,
-}
-
 impl Default for State {
     fn default() -> Self {
         Self {
-            contact: Contact::None,
             at_once: usize::MAX,
             in_flight: 0,
             not_before: None,
-            waited: Duration::ZERO,
             praise: 0,
             caution: 0,
             serves_pieces: true,
@@ -129,26 +99,6 @@ impl HostBudget {
         self.state().exceeded(now, now + wait);
     }
 
-    /// Whether another request may wait for the host.
-    pub(super) fn has_patience(&self) -> bool {
-        self.state().waited < PATIENCE
-    }
-
-    /// All tries of a request have failed without an answer.
-    pub(super) fn stayed_silent(&self) {
-        let mut state = self.state();
-        if state.contact == Contact::None {
-            state.contact = Contact::Silent;
-            self.silent.fetch_add(1, Ordering::Relaxed);
-        }
-    }
-
-    /// Whether too many other hosts are silent to try this one, which has not answered yet.
-    pub(super) fn is_hopeless(&self) -> bool {
-        self.silent.load(Ordering::Relaxed) >= MOST_SILENT
-            && self.state().contact != Contact::Answered
-    }
-
     /// The host has responded without reporting a limit.
     pub(super) fn succeeded(&self) {
         self.state().succeeded();
@@ -176,15 +126,12 @@ impl State {
         // Reports about requests that were sent together count as one.
         if self.not_before.is_none_or(|time| time <= now) {
             self.caution = (self.caution * 2).clamp(1, MOST_CAUTION);
-            self.waited += until - now;
         }
         self.not_before = Some(self.not_before.map_or(until, |known| known.max(until)));
     }
 
     fn succeeded(&mut self) {
-        self.contact = Contact::Answered;
         self.praise += 1;
-        self.waited = self.waited.saturating_sub(REWARD);
         if self.praise >= self.caution {
             self.praise = 0;
             self.at_once = self.at_once.saturating_add(1);
@@ -276,41 +223,6 @@ mod tests {
             answers.extend(answers_until_one_more(&mut state));
         }
         assert_eq!(answers, [1, 2, 4, 8, 16, 32, 64, 64]);
-    }
-
-    #[test]
-    fn patience_ends_with_a_host_that_hardly_answers() {
-        let (budget, now) = (HostBudget::default(), Instant::now());
-        let minute = Duration::from_secs(60);
-        for wave in 0..5 {
-            assert!(budget.has_patience(), "{wave}");
-            let sent = now + wave * minute;
-            budget.state().exceeded(sent, sent + minute);
-            budget.state().exceeded(sent, sent + minute);
-        }
-        assert!(!budget.has_patience());
-        budget.succeeded();
-        assert!(budget.has_patience());
-        let sent = now + 5 * minute;
-        budget.state().exceeded(sent, sent + minute);
-        budget.succeeded();
-        assert!(!budget.has_patience(), "one answer in a minute");
-        (0..30).for_each(|_| budget.succeeded());
-        assert!(budget.has_patience());
-    }
-
-    #[test]
-    fn after_many_silent_hosts_no_new_one_is_asked() {
-        let budgets = HostBudgets::default();
-        let of =
-            |number: usize| budgets.of(&format!("https://{number}.example.com/").parse().unwrap());
-        of(0).succeeded();
-        for number in 1..=MOST_SILENT {
-            assert!(!of(number).is_hopeless());
-            of(number).stayed_silent();
-            of(number).stayed_silent();
-        }
-        assert!(of(MOST_SILENT + 1).is_hopeless() && !of(0).is_hopeless());
     }
 
     #[tokio::test]

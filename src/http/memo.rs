@@ -4,7 +4,6 @@ use std::collections::HashMap;
 use std::convert::Infallible;
 use std::future::Future;
 use std::hash::Hash;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::OnceCell;
@@ -19,24 +18,11 @@ type Cell<V> = Arc<OnceCell<Arc<V>>>;
 #[derive(Debug)]
 pub struct Memo<K, V> {
     cells: Mutex<HashMap<K, Cell<V>>>,
-    /// The memory that an answer needs.
-    weigh: fn(&V) -> usize,
-    /// For all answers together. One may be larger.
-    room: usize,
-    /// What the answers in `cells` need.
-    weight: AtomicUsize,
 }
 
 impl<K, V> Default for Memo<K, V> {
     fn default() -> Self {
-        Self::weighing(|_| 0, usize::MAX)
-    }
-}
-
-impl<K, V> Memo<K, V> {
-    /// Keeps answers as long as they need at most `room`.
-    pub fn weighing(weigh: fn(&V) -> usize, room: usize) -> Self {
-        Self { cells: Mutex::default(), weigh, room, weight: AtomicUsize::new(0) }
+        Self { cells: Mutex::default() }
     }
 }
 
@@ -52,26 +38,10 @@ impl<K: Eq + Hash, V> Memo<K, V> {
             let mut cells = self.cells();
             if cells.len() >= MOST && !cells.contains_key(&key) {
                 cells.clear();
-                self.weight.store(0, Ordering::Relaxed);
             }
             Arc::clone(cells.entry(key).or_default())
         };
-        let answer = cell.get_or_try_init(|| async {
-            let answer = ask().await?;
-            self.make_room(&cell, (self.weigh)(&answer));
-            Ok(Arc::new(answer))
-        });
-        answer.await.cloned()
-    }
-
-    /// Forgets all other answers if a new one would exceed the limit.
-    fn make_room(&self, new: &Cell<V>, weight: usize) {
-        let mut cells = self.cells();
-        let sum = self.weight.load(Ordering::Relaxed).saturating_add(weight);
-        if sum > self.room {
-            cells.retain(|_, cell| Arc::ptr_eq(cell, new));
-        }
-        self.weight.store(if sum > self.room { weight } else { sum }, Ordering::Relaxed);
+        cell.get_or_try_init(|| async { ask().await.map(Arc::new) }).await.cloned()
     }
 
     fn cells(&self) -> MutexGuard<'_, HashMap<K, Cell<V>>> {
@@ -81,7 +51,6 @@ impl<K: Eq + Hash, V> Memo<K, V> {
     /// Forgets all answers.
     pub fn clear(&self) {
         self.cells().clear();
-        self.weight.store(0, Ordering::Relaxed);
     }
 
     /// Like [`Self::get_or_ask`], but also remembers failures.
@@ -96,7 +65,7 @@ impl<K: Eq + Hash, V> Memo<K, V> {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::atomic::AtomicU32;
+    use std::sync::atomic::{AtomicU32, Ordering};
 
     use super::*;
 
@@ -124,18 +93,6 @@ mod tests {
             assert!(memo.cells.lock().unwrap().len() <= MOST);
         }
         assert_eq!(*memo.answer(3 * MOST, || async { 0 }).await, 3 * MOST);
-    }
-
-    #[tokio::test]
-    async fn heavy_answers_make_room_for_new_ones() {
-        let memo = Memo::weighing(|answer: &usize| *answer, 10);
-        for (key, answer, kept) in
-            [("a", 4, 1), ("b", 5, 2), ("c", 2, 1), ("d", 50, 1), ("e", 3, 1)]
-        {
-            assert_eq!(*memo.answer(key, || async move { answer }).await, answer);
-            assert_eq!(*memo.answer(key, || async { 0 }).await, answer);
-            assert_eq!(memo.cells().len(), kept, "{key}");
-        }
     }
 
     #[tokio::test]

@@ -42,12 +42,7 @@ impl<'a> Tries<'a> {
     pub(super) fn pause_after(&mut self, error: &AttemptError) -> Option<Duration> {
         self.failed += 1;
         let asked = error.asked_wait();
-        let is_over = self.failed > self.retry.retries
-            || !error.is_passing()
-            || (error.is_rate_limit() && !self.budget.has_patience());
-        if is_over && error.is_transport() {
-            self.budget.stayed_silent();
-        }
+        let is_over = self.failed > self.retry.retries || !error.is_passing();
         if is_over || self.retry.is_too_long(self.url, asked) {
             return None;
         }

@@ -15,8 +15,6 @@ impl Watch {
     const LEAST: u64 = 64 << 10;
     /// How many bytes show the speed of a connection.
     const TELLING: u64 = 1 << 20;
-    /// No honest package takes longer on one connection. The next run continues it.
-    const LONGEST: Duration = Duration::from_secs(12 * 60 * 60);
 
     pub fn start(offset: u64) -> Self {
         let now = Instant::now();
@@ -38,6 +36,6 @@ impl Watch {
         }
         let came = offset.saturating_sub(self.offset);
         *self = Self { began: self.began, first: self.first, ..Self::start(offset) };
-        came < Self::LEAST || self.began.elapsed() > Self::LONGEST
+        came < Self::LEAST
     }
 }

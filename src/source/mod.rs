@@ -27,7 +27,7 @@ pub use git::{
 };
 pub use module::{
     GotModule, ModuleFetchError, ModuleGetter, Subdir, acceptable_redirection, find_subdir,
-    in_time, is_archive, local_directory, refusal,
+    is_archive, local_directory, refusal,
 };
 pub use network_mirror::NetworkMirrorSource;
 pub use offline::OfflineSource;

@@ -3,7 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::address::{Platform, ProviderAddr};
 use crate::disk::FileTree;
@@ -18,13 +17,6 @@ use crate::version::Version;
 
 /// Even with many keys, a record is much smaller.
 pub(super) const RECORD_CAP: u64 = 8 << 20;
-
-/// Held while records are read and judged that need much memory. One file can be the record of many
-/// providers, so they would otherwise fill it.
-static LARGE: Mutex<()> = Mutex::new(());
-
-/// The right to read large records, once it is needed.
-pub(super) type LargeTurn = Option<MutexGuard<'static, ()>>;
 
 /// A record and where it is.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -64,21 +56,9 @@ impl ReadRecords {
 
     /// Reads the records among `files`. Blocks.
     pub(super) fn read(tree: &dyn FileTree, files: &ProviderFiles) -> Self {
-        Self::read_in_turn(tree, files, &mut None)
-    }
-
-    /// Like [`Self::read`], but no other large records are read until `turn` is dropped.
-    pub(super) fn read_in_turn(
-        tree: &dyn FileTree,
-        files: &ProviderFiles,
-        turn: &mut LargeTurn,
-    ) -> Self {
         let mut found = Self::default();
         let mut reader = RecordReader::default();
         for (path, (version, platform, digest)) in files.records() {
-            if reader.is_large() {
-                turn.get_or_insert_with(|| LARGE.lock().unwrap_or_else(PoisonError::into_inner));
-            }
             let read = read_record(tree, path, &mut reader).and_then(|record| match record {
                 Some(record) if record.sha256 != digest => Err(misnamed(tree.place(path))),
                 record => Ok(record),

@@ -25,7 +25,6 @@ use crate::store::archive_hashes::ArchiveHashes;
 use crate::store::mirror_binding::Binding;
 use crate::store::mirror_layout::Form;
 use crate::store::mirror_layout::check_version_name;
-use crate::store::mirror_records::LargeTurn;
 use crate::store::provider_files::ProviderFiles;
 use crate::store::{
     FiledRecord, MirrorInventory, MirrorLayout, ModuleInventory, ModuleMirror, Offer, ProofRules,
@@ -210,8 +209,7 @@ impl MirrorStore {
 
     /// What the records of a provider prove. Blocks.
     pub fn proofs(&self, addr: &ProviderAddr) -> Result<ProviderProofs, StoreError> {
-        let mut turn: LargeTurn = None;
-        let records = ReadRecords::read_in_turn(&*self.tree, &self.files(addr)?, &mut turn);
+        let records = ReadRecords::read(&*self.tree, &self.files(addr)?);
         Ok(ProviderProofs::new(addr, &self.rules, records.all()?))
     }
 

@@ -28,7 +28,6 @@ use crate::document::{
     FileNames, KnownSigners, PackageId, Record, Release, Shasums, SigningKey, Verdict,
 };
 use crate::hash::{PackageHash, Sha256Digest};
-use crate::http::Memo;
 use crate::package::{Enforcement, ExpiredKeys, SignatureError, Signer, fingerprints};
 use crate::store::statements::Statements;
 use crate::store::{
@@ -167,18 +166,6 @@ impl ProviderProofs {
             records,
             revoked,
         }
-    }
-
-    /// Remembers what is proved about providers. One file can be the record of thousands, so their sum is
-    /// limited.
-    pub fn memo() -> Memo<ProviderAddr, Self> {
-        const ROOM: usize = 64 << 20;
-        Memo::weighing(Self::memory, ROOM)
-    }
-
-    fn memory(&self) -> usize {
-        let records = self.records.values().flatten().map(|it| it.record.own_memory());
-        records.chain(self.releases().map(|it| it.memory())).sum()
     }
 
     /// Whether every version must be signed.

@@ -105,7 +105,6 @@ fn token_response(case: &Value) -> Result<(), String> {
         TokenResponseError::Status { .. }
         | TokenResponseError::Malformed { .. }
         | TokenResponseError::NotAnObject
-        | TokenResponseError::TooManyValues(_)
         | TokenResponseError::UnusableToken
         | TokenResponseError::Expiry => expected == "error",
     };

@@ -8,7 +8,6 @@
 //! an error in their query is reported |
 //! | a web page instead of a token, or an endless body | the body must be one JSON object or a
 //! form, and the caller limits its size |
-//! | an enormous number of small values | weighed before parsing |
 //! | a token that breaks every later request or adds a header | tokens with control characters are
 //! refused |
 //! | text that forges lines in the terminal | [`clean`](super::clean) |
@@ -18,7 +17,6 @@
 use serde_json::Value;
 use url::{Url, form_urlencoded};
 
-use crate::document::json_weight::{TooManyValues, weigh};
 use crate::document::oauth::Refusal;
 use crate::secret::Secret;
 
@@ -53,8 +51,6 @@ pub enum TokenResponseError {
     },
     #[error("the token endpoint did not send a JSON object")]
     NotAnObject,
-    #[error(transparent)]
-    TooManyValues(#[from] TooManyValues),
     #[error("the token endpoint sent no `access_token`")]
     MissingToken,
     /// The token cannot be sent in a header.
@@ -110,7 +106,6 @@ fn fields(content_type: Option<&str>, body: &[u8]) -> Result<Form, TokenResponse
     match media_type.as_str() {
         "application/x-www-form-urlencoded" | "text/plain" => Ok(Form::of(body)),
         _ => {
-            weigh(body)?;
             let value = serde_json::from_slice(body).map_err(|source| {
                 let content_type = content_type.map(str::to_owned);
                 TokenResponseError::Malformed { content_type, source }

@@ -18,7 +18,6 @@ use crate::ops::auth::browser::{BrowserLogin, ask_for_code, exchange, no_respons
 use crate::ops::auth::confirm::confirm_hosts;
 use crate::ops::auth::token::{ask_for_password, ask_for_token, check_token, read_token};
 use crate::ops::auth::way::TFE;
-use crate::ops::blocking::on_blocking_pool;
 use crate::ops::{BrowserUse, LoginDialog, LoginError, LoginWay, login_way};
 use crate::registry::DiscoveryClient;
 use crate::secret::Secret;

@@ -80,7 +80,7 @@ pub(in crate::ops) struct KeyTrust {
 impl Default for KeyTrust {
     fn default() -> Self {
         let (learnt, stored, refused) = Default::default();
-        Self { proofs: ProviderProofs::memo(), learnt, stored, refused }
+        Self { proofs: Memo::default(), learnt, stored, refused }
     }
 }
 

@@ -18,9 +18,7 @@ use crate::ops::modules::releases::OfflineVersions;
 use crate::ops::packages::selection::{Chosen, choose_latest};
 use crate::package::ModuleLimits;
 use crate::registry::{ModuleLocation, ModuleRegistryClient, NamedModule};
-use crate::source::{
-    GitProgram, GotModule, ModuleFetchError, ModuleGetter, ReleasePolicy, Subdir, in_time,
-};
+use crate::source::{GitProgram, GotModule, ModuleFetchError, ModuleGetter, ReleasePolicy, Subdir};
 use crate::version::{Latest, ModuleConstraints, ModuleVersion, NamedPrerelease, Prereleases};
 
 /// The clients that modules are fetched with.
@@ -201,9 +199,7 @@ impl ModuleOrigins {
     ) -> Result<Arc<Vec<ModuleVersion>>, ModuleInstallError> {
         let ask = async || {
             let mut versions = match &self.registry {
-                Some(registry) => {
-                    in_time(registry.available_versions(addr)).await??.versions.clone()
-                }
+                Some(registry) => registry.available_versions(addr).await?.versions.clone(),
                 None => offline.of(addr, self.tool()).await,
             };
             // The sort is stable, so the order of equal versions stays.
@@ -249,7 +245,7 @@ impl ModuleOrigins {
             return Ok(None);
         };
         let released = match &self.registry {
-            Some(registry) => in_time(registry.published(addr, version)).await?,
+            Some(registry) => registry.published(addr, version).await,
             None => Ok(None),
         };
         let released = released.map_err(|source| ModuleInstallError::ReleaseDate {
@@ -266,7 +262,7 @@ impl ModuleOrigins {
         version: &ModuleVersion,
     ) -> Result<(PackageOrigin, PackageDir), ModuleInstallError> {
         let registry = self.registry.as_ref().ok_or(ModuleFetchError::Offline)?;
-        let location = in_time(registry.location(addr, version, self.tool())).await??;
+        let location = registry.location(addr, version, self.tool()).await?;
         Ok(match &*location {
             ModuleLocation::Source(remote) => {
                 let dir = remote.module.subdir().parse().map_err(ModuleFetchError::from)?;

@@ -58,7 +58,7 @@ impl ProvedMirrorSource {
             layouts,
             versions: OfferedVersions::Named,
             store,
-            proofs: ProviderProofs::memo(),
+            proofs: Memo::default(),
             hidden: Memo::default(),
         }
     }

@@ -5,7 +5,6 @@
 //! - *A registry or server that refers to the local disk*: only sources in configurations may do
 //!   that. The registry client refuses such locations, and redirects are checked here.
 //! - *Endless redirects*: refused after [`MAX_HOPS`].
-//! - *Slow answers to thousands of calls*: see `deadline`.
 //! - *A subdirectory that is a link to the outside, or contains `..`*: refused when it is resolved.
 //! - For attacks by archives, git and its servers see `unpack_module` and `git`.
 
@@ -24,7 +23,6 @@ use crate::http::{Client, RetryPolicy, SpecifiedBy, may_refer_to};
 use crate::package::{ModuleLimits, unpack_module};
 use crate::registry::{DirectArchive, NamedModule, OciRegistry};
 use crate::source::module::bucket::ModuleBucket;
-use crate::source::module::deadline::in_time;
 use crate::source::module::file::{self, LocalContent};
 use crate::source::module::http::{self, HttpGetter};
 use crate::source::module::oci;
@@ -79,7 +77,7 @@ impl ModuleGetter {
         let mut subdirs: Vec<PackageDir> = Vec::new();
         for _ in 0..=MAX_HOPS {
             let Some(next) = self.redirection(&module).await? else {
-                return in_time(self.get_here(&module, &subdirs, dest)).await?;
+                return Box::pin(self.get_here(&module, &subdirs, dest)).await;
             };
             let subdir: PackageDir = next.module.subdir().parse()?;
             if !subdir.is_whole() {
@@ -101,7 +99,7 @@ impl ModuleGetter {
             return Ok(None);
         }
         let getter = self.http_getter(module.by)?;
-        in_time(getter.redirection(source.url(), self.tool)).await?
+        getter.redirection(source.url(), self.tool).await
     }
 
     async fn get_here(
@@ -186,7 +184,7 @@ impl ModuleGetter {
         archive: &DirectArchive,
         dest: &RootedPath,
     ) -> Result<PackageIdentity, ModuleFetchError> {
-        let digest = in_time(self.http_getter(archive.by)?.get_direct(archive, dest)).await??;
+        let digest = self.http_getter(archive.by)?.get_direct(archive, dest).await?;
         Ok(PackageIdentity::Archive(digest))
     }
 
@@ -199,7 +197,7 @@ impl ModuleGetter {
     ) -> Result<(TempFile, Sha256Digest), ModuleFetchError> {
         let getter = self.archive_getter(module)?;
         let url = module.module.url();
-        in_time(getter.fetch_archive(url, place, self.tool)).await?
+        getter.fetch_archive(url, place, self.tool).await
     }
 
     /// Unpacks `archive`, the archive of `module`, into the empty directory `dest`. Blocks.

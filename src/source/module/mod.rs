@@ -2,7 +2,6 @@
 //! local disk.
 
 mod bucket;
-mod deadline;
 mod fetch_error;
 mod file;
 mod getter;
@@ -12,7 +11,6 @@ mod name_pattern;
 mod oci;
 mod subdir;
 
-pub use deadline::in_time;
 pub use fetch_error::ModuleFetchError;
 pub(in crate::source) use fetch_error::STALL_HINT;
 pub use file::local_directory;

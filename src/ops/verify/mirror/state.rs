@@ -7,8 +7,7 @@ use std::sync::Arc;
 
 use crate::address::{Platform, ProviderAddr};
 use crate::document::{
-    ArchiveEntry, DocumentRoom, JsonDocumentError, MirrorIndex, PackageId, Record, VersionDocument,
-    Withheld,
+    ArchiveEntry, JsonDocumentError, MirrorIndex, PackageId, Record, VersionDocument, Withheld,
 };
 use crate::failure::with_causes;
 use crate::ops::verify::mirror::proof::problem;
@@ -53,7 +52,6 @@ pub(in crate::ops) struct ProviderState {
     pub(in crate::ops) failures: Vec<StoreError>,
     /// The versions of the documents that could not be read.
     pub(in crate::ops) unread: BTreeSet<Version>,
-    room: DocumentRoom,
 }
 
 impl ProviderState {
@@ -93,7 +91,6 @@ impl ProviderState {
             findings: Vec::new(),
             failures: unlisted.into_iter().collect(),
             unread: BTreeSet::new(),
-            room: DocumentRoom::default(),
             there,
         };
         if let Some(error) = unread {
@@ -148,11 +145,6 @@ impl ProviderState {
         subject: Subject,
         parse: impl FnOnce(&[u8]) -> Result<T, JsonDocumentError>,
     ) -> Option<T> {
-        let room = &mut self.room;
-        let parse = |document: &[u8]| {
-            room.take(document)?;
-            parse(document)
-        };
         match self.store.document(path, parse) {
             Ok(document) => document,
             Err(error) => {
