@@ -44,6 +44,7 @@ mod commands {
     mod hostile_packages;
     #[cfg(unix)]
     mod hostile_repository;
+    mod http2;
     mod install_directory;
     mod install_locked;
     #[cfg(unix)]

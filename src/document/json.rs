@@ -4,8 +4,6 @@
 //! The documents may come from untrusted mirrors. Known attacks, and the answer to each:
 //! - *Nesting that exhausts the stack*: refused by the parser.
 //! - *Oversized documents*: the caller limits the size.
-//! - *Many small values, whose tree exhausts the memory*: the document is weighed before it is
-//!   parsed.
 //! - *A null or another type in place of an object*, which crashes the tools: an error with its
 //!   location.
 

@@ -200,12 +200,12 @@ struct P521Exchange {
 
 impl SupportedKxGroup for P521Group {
     fn start(&self) -> Result<Box<dyn ActiveKeyExchange>, rustls::Error> {
-        let failed = rustls::Error::FailedToGetRandomBytes;
         let mut bytes = [0; P521_LEN];
-        getrandom::fill(&mut bytes).map_err(|_| failed.clone())?;
+        rustls::crypto::ring::default_provider().secure_random.fill(&mut bytes)?;
         // Leaves 521 bits. The chance that they are not a valid key is below 2^-260.
         bytes[0] &= 1;
-        let secret = p521::SecretKey::from_slice(&bytes).map_err(|_| failed)?;
+        let secret = p521::SecretKey::from_slice(&bytes);
+        let secret = secret.map_err(|_| rustls::Error::FailedToGetRandomBytes)?;
         let public = secret.public_key().to_encoded_point(false);
         Ok(Box::new(P521Exchange { secret, public }))
     }

@@ -162,7 +162,7 @@ fn changed_archive_of_a_network_mirror_is_refused() {
 }
 
 #[test]
-fn archive_of_a_network_mirror_over_http_needs_a_hash() {
+fn archive_over_http_on_another_host_than_the_mirror_needs_a_hash() {
     let mut scene = mirrored(&["1.1.0"]);
     let name = format!("mirror/{HOST}/acme/net/1.1.0.json");
     let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
@@ -172,7 +172,7 @@ fn archive_of_a_network_mirror_over_http_needs_a_hash() {
     let bytes = scene.registry.archive_bytes("acme/net", "1.1.0", LINUX);
     plain.route("/net.zip", Reply::file("application/zip", bytes));
     let entry = |hashes: &[String]| {
-        let entry = json!({ "url": plain.url("/net.zip"), "hashes": hashes });
+        let entry = json!({ "url": plain.numeric_url() + "/net.zip", "hashes": hashes });
         json!({ "archives": { LINUX: entry } }).to_string()
     };
     scene.cx.write(&name, entry(&[]));

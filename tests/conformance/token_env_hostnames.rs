@@ -72,8 +72,8 @@ fn names_host(case: &Value, variable: &str) -> Result<(), String> {
     )
 }
 
-/// The value is the token, verbatim. An empty one hides other sources; no empty header is sent for it,
-/// which differs from the tools on purpose.
+/// Two things differ from the tools on purpose: white space around a token is dropped, and no header
+/// is sent for an empty one, which still hides other sources.
 fn value(case: &Value) -> Result<(), String> {
     let value = text(case, "value");
     let host: Hostname = "example.com".parse().unwrap();
@@ -82,5 +82,6 @@ fn value(case: &Value) -> Result<(), String> {
     if value.is_empty() {
         return same(&header, &None);
     }
-    same(&header.as_deref(), &case["authorization"].as_str())
+    let token = case["authorization"].as_str().and_then(|it| it.strip_prefix("Bearer "));
+    same(&header, &token.map(|token| format!("Bearer {}", token.trim())))
 }

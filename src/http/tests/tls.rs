@@ -3,23 +3,16 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use bytes::Bytes;
-use http_body_util::Empty;
-use hyper::server::conn::http2;
-use hyper::service::service_fn;
-use hyper_util::rt::{TokioExecutor, TokioIo};
 use rustls::server::WebPkiClientVerifier;
 use rustls::{RootCertStore, ServerConfig};
 use rustls_pki_types::PrivateKeyDer;
 use tempfile::TempDir;
-use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
 use super::server::{Reaction, Server, hasty, options};
 use crate::failure::Failure;
 use crate::http::{
-    Client, ClientIdentity, ClientOptions, Content, GetRequest, HttpError, Method, SpecifiedBy,
-    TransportKind,
+    Client, ClientIdentity, ClientOptions, GetRequest, HttpError, SpecifiedBy, TransportKind,
 };
 
 /// A self-signed certificate for `name`: the server's side, and the file to trust it with.
@@ -128,28 +121,6 @@ async fn server_that_asks_for_a_certificate_gets_the_users_one() {
     assert_eq!(answer.body, b"ok");
     let of_others = client.specified_by(SpecifiedBy::Others).get(&request).await;
     assert!(of_others.unwrap_err().transport_kind().is_some());
-}
-
-#[tokio::test]
-async fn size_limit_does_not_apply_to_a_head_request_over_http2() {
-    let (acceptor, _root, ca) = authority("127.0.0.1");
-    let mut config = ServerConfig::clone(acceptor.config());
-    config.alpn_protocols = vec![b"h2".to_vec()];
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let url = format!("https://{}/", listener.local_addr().unwrap());
-    tokio::spawn(async move {
-        let (stream, _) = listener.accept().await.unwrap();
-        let stream = TlsAcceptor::from(Arc::new(config)).accept(stream).await.unwrap();
-        let respond = service_fn(|_| async {
-            let head = hyper::Response::builder().header("content-length", 12 << 20);
-            head.body(Empty::<Bytes>::new())
-        });
-        let server = http2::Builder::new(TokioExecutor::new());
-        server.serve_connection(TokioIo::new(stream), respond).await
-    });
-    let request = GetRequest::new(url.parse().unwrap(), 10);
-    let response = trusting(ca).send(Method::HEAD, Content::Nothing, &request).await.unwrap();
-    assert_eq!(response.header("content-length"), Some("12582912"));
 }
 
 #[tokio::test]
