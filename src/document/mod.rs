@@ -20,7 +20,6 @@ pub mod hcl1;
 mod hcl_file;
 mod json;
 mod json_tree;
-mod json_weight;
 mod known_signers;
 pub mod lock_file;
 mod login_service;
@@ -54,7 +53,6 @@ pub use go_json::{JsonError, Node};
 pub use hcl_file::{HclFileError, HclProblem};
 pub use json::JsonDocumentError;
 pub use json_tree::{Tree as JsonTree, quoted_as_go};
-pub use json_weight::{DocumentRoom, TooManyValues};
 pub use known_signers::{KnownSigners, KnownSignersError};
 pub use lock_file::{LOCK_FILE_NAME, Locks, ProviderLock};
 pub use login_service::{Grant, LoginService, LoginServiceError};
@@ -79,7 +77,7 @@ pub use registry_answer::{
     BadShasum, OfferedVersion, PackageAnswer, ReportedPackage, VersionsAnswer,
 };
 pub use service_path::{NotOnHost, ServicePath};
-pub use service_url::{BadServiceUrl, keeps_secrets, resolve_service_url};
+pub use service_url::{BadServiceUrl, is_loopback, keeps_secrets, resolve_service_url};
 pub use shasums::{FileNames, Shasums, ShasumsError};
 pub use version_document::{ArchiveEntry, VersionDocument};
 pub use wanted_list::{WantedList, WantedVersions, Wants};

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
+use bytes::Bytes;
 use reqwest::Method;
 use reqwest::header::{
     ACCEPT_ENCODING, AUTHORIZATION, CONTENT_LENGTH, HeaderMap, HeaderValue, LOCATION,
@@ -10,6 +11,8 @@ use url::Url;
 
 use crate::http::answer::text;
 use crate::http::client::Pool;
+use crate::http::encoding::Gunzip;
+use crate::http::login::secrets_of;
 use crate::http::realm;
 use crate::http::retry::{asked_wait, is_passing_status};
 use crate::http::{Client, Content, HttpError, SpecifiedBy, TransportError, TransportKind};
@@ -52,6 +55,43 @@ pub(super) struct Reply {
     pub(super) token_sent: bool,
     /// Who chose the final URL.
     pub(super) by: SpecifiedBy,
+    gunzip: Option<Gunzip>,
+}
+
+impl Reply {
+    /// The response to a request for `url` without a token or redirects.
+    pub(super) fn new(response: reqwest::Response, url: Url, by: SpecifiedBy) -> Self {
+        let gunzip = Gunzip::for_headers(response.headers());
+        Self { hops: vec![RedactedUrl::of(&url)], response, url, token_sent: false, by, gunzip }
+    }
+
+    /// Whether lengths and ranges in the headers refer to compressed bytes.
+    pub(super) fn is_compressed(&self) -> bool {
+        self.gunzip.is_some()
+    }
+
+    /// The length of the decoded body, if it is known in advance.
+    pub(super) fn length(&self) -> Option<u64> {
+        self.response.content_length().filter(|_| !self.is_compressed())
+    }
+
+    /// The next part of the decoded body, which may be empty. Waits for at most `silence`.
+    pub(super) async fn chunk(&mut self, silence: Duration) -> Result<Option<Bytes>, AttemptError> {
+        let next = receive(self.response.chunk(), &self.url, TransportKind::Stalled, silence);
+        let Some(gunzip) = &mut self.gunzip else {
+            return next.await;
+        };
+        let invalid =
+            |source| HttpError::ContentEncoding { url: RedactedUrl::of(&self.url), source };
+        if gunzip.needs_input() {
+            let Some(input) = next.await? else {
+                gunzip.finish().map_err(invalid)?;
+                return Ok(None);
+            };
+            gunzip.feed(input);
+        }
+        Ok(Some(gunzip.step().map_err(invalid)?))
+    }
 }
 
 /// Why an attempt failed.
@@ -70,11 +110,6 @@ impl AttemptError {
     pub(super) fn of_status(url: &Url, status: u16, retry_after: Option<&str>) -> Self {
         let asked = asked_wait(status, retry_after, SystemTime::now());
         Self::Status { url: RedactedUrl::of(url), status, asked }
-    }
-
-    /// Whether the connection failed before the response was complete.
-    pub(super) fn is_transport(&self) -> bool {
-        matches!(self, Self::Transport { .. })
     }
 
     pub(super) fn is_passing(&self) -> bool {
@@ -145,12 +180,15 @@ pub(super) async fn exchange(
     let mut by = client.by();
     let mut hops = vec![RedactedUrl::of(&url)];
     loop {
-        let token = bearer.filter(|_| may_send(&url));
         let sender = client.client_for(pool, &url, by).await?;
         let limit = client.limits().head + request.time_to_send();
-        let response = send(request, &sender, &url, token, limit).await?;
+        let response = send(request, &sender, &url, bearer, limit).await?;
         let Some(target) = redirect(&response, &url, &request.method)? else {
-            return Ok(Reply { response, url, hops, token_sent: token.is_some(), by });
+            return Ok(Reply {
+                hops,
+                token_sent: bearer.is_some(),
+                ..Reply::new(response, url, by)
+            });
         };
         hops.push(RedactedUrl::of(&target));
         if hops.len() > request.max_redirects + 1 {
@@ -164,14 +202,6 @@ pub(super) async fn exchange(
         }
         url = target;
     }
-}
-
-fn may_send(url: &Url) -> bool {
-    let may = realm::may_carry_token(url);
-    if !may {
-        log::warn!("not sending the token for `{}` over plain http", RedactedUrl::of(url));
-    }
-    may
 }
 
 /// The target of a redirect. A redirect without `Location` is treated like any other response, and so is
@@ -202,7 +232,7 @@ async fn send(
     limit: Duration,
 ) -> Result<reqwest::Response, AttemptError> {
     let (method, mut headers) = (request.method.clone(), request.headers.clone());
-    headers.insert(ACCEPT_ENCODING, HeaderValue::from_static("identity"));
+    headers.entry(ACCEPT_ENCODING).or_insert(HeaderValue::from_static("identity"));
     let mut target = url.clone();
     if let Some(token) = token {
         headers.insert(AUTHORIZATION, bearer_header(token)?);
@@ -218,22 +248,12 @@ async fn send(
         sending = sending.body(request.content.body());
     }
     let sending = sending.send();
-    let mut response = receive(sending, url, TransportKind::Stalled, limit).await?;
-    if let Some(token) = token {
-        mask(response.headers_mut(), token);
+    let response = receive(sending, url, TransportKind::Stalled, limit).await?;
+    for secret in token.cloned().into_iter().chain(secrets_of(url)) {
+        response.headers().values().for_each(|value| secret.hide_if_in(value.as_bytes()));
     }
     log_head(&response, url);
     Ok(response)
-}
-
-/// Masks a token in the headers that messages may quote.
-fn mask(headers: &mut HeaderMap, token: &Secret) {
-    for (_, value) in headers.iter_mut().filter(|(name, _)| SHOWN_HEADERS.contains(&name.as_str()))
-    {
-        if let Ok(masked) = token.masked_in(value.as_bytes().to_vec()).try_into() {
-            *value = masked;
-        }
-    }
 }
 
 fn bearer_header(token: &Secret) -> Result<HeaderValue, HttpError> {
@@ -256,20 +276,6 @@ pub(super) async fn receive<T>(
         Ok(Err(error)) => Err(fault(TransportError::of(&error))),
         Err(_) => Err(fault(TransportError::timeout(kind, limit))),
     }
-}
-
-/// Refuses compressed bodies.
-pub(super) fn refuse_encoding(reply: &Reply) -> Result<(), HttpError> {
-    let values = reply.response.headers().get_all("content-encoding");
-    for value in values {
-        if !value.as_bytes().eq_ignore_ascii_case(b"identity") {
-            return Err(HttpError::ContentEncoding {
-                url: RedactedUrl::of(&reply.url),
-                encoding: String::from_utf8_lossy(value.as_bytes()).escape_debug().to_string(),
-            });
-        }
-    }
-    Ok(())
 }
 
 /// The headers that help with debugging and are not meant for secrets.

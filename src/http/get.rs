@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use reqwest::Method;
-use reqwest::header::{ACCEPT, HeaderMap, HeaderName, HeaderValue};
+use reqwest::header::{ACCEPT, ACCEPT_ENCODING, HeaderMap, HeaderName, HeaderValue};
 use url::Url;
 
 use super::login::secrets_of;
 use crate::http::answer::{text, texts};
 use crate::http::client::Limits;
-use crate::http::exchange::{AttemptError, Outgoing, Reply, exchange, receive, refuse_encoding};
+use crate::http::exchange::{AttemptError, Outgoing, Reply, exchange};
 use crate::http::retry::is_passing_status;
 use crate::http::tries::Tries;
 use crate::http::{Answer, Client, Content, HttpError, RetryPolicy, TransportError, TransportKind};
@@ -63,6 +63,9 @@ impl GetRequest<'_> {
 
     fn outgoing(&self, method: Method, content: Content) -> Result<Outgoing<'_>, HttpError> {
         let mut headers = HeaderMap::new();
+        if method == Method::GET {
+            headers.insert(ACCEPT_ENCODING, HeaderValue::from_static("gzip"));
+        }
         if let Some(accept) = self.accept {
             headers.insert(ACCEPT, HeaderValue::from_static(accept));
         }
@@ -125,12 +128,20 @@ impl Client {
         let limits = self.limits();
         let work = async {
             let reply = exchange(self, self.documents(), outgoing).await?;
+            if outgoing.method == Method::HEAD {
+                // Its `Content-Length` is that of a body which is not sent, so no limit applies.
+                return Ok(without_body(&reply));
+            }
             let mut answer = read_answer(reply, request.cap, request.overflow, limits).await?;
             let secrets = request.bearer.cloned().into_iter().chain(secrets_of(&request.url));
-            // Masking a short secret could damage a document.
-            let is_document = answer.is_success();
-            let secrets = secrets.filter(|it| !(is_document && it.is_short()));
-            answer.body = secrets.fold(answer.body, |body, secret| secret.masked_in(body));
+            for secret in secrets {
+                if answer.is_success() {
+                    secret.hide_if_in(&answer.body);
+                } else {
+                    // The body of an error is only used in messages.
+                    answer.body = secret.masked_in(answer.body);
+                }
+            }
             Ok(answer)
         };
         let limit = self.request_timeout().map(|limit| limit + outgoing.time_to_send());
@@ -159,33 +170,32 @@ pub(super) async fn read_answer(
     overflow: Overflow,
     limits: Limits,
 ) -> Result<Answer, AttemptError> {
-    let hops = std::mem::take(&mut reply.hops);
-    let headers = reply.response.headers();
-    let mut answer = Answer {
-        status: reply.response.status().as_u16(),
-        final_url: reply.url.clone(),
-        hops,
-        content_type: text(headers, "content-type").map(str::to_owned),
-        content_length: reply.response.content_length(),
-        headers: texts(headers),
-        body: Vec::new(),
-        token_sent: reply.token_sent,
-        tries: 1,
-    };
-    let encoding = refuse_encoding(&reply);
+    let mut answer = without_body(&reply);
     if !answer.is_success() {
         // Report the status, even if the body is odd, endless or incomplete.
-        if encoding.is_ok() {
-            answer.body = read_error_body(&mut reply, cap, limits).await;
-        }
+        answer.body = read_error_body(&mut reply, cap, limits).await;
         return Ok(answer);
     }
-    encoding?;
     if answer.content_length.is_some_and(|length| length > cap) {
         return Err(HttpError::TooLarge { url: RedactedUrl::of(&reply.url), cap }.into());
     }
     answer.body = read_body(&mut reply, cap, overflow, limits).await?;
     Ok(answer)
+}
+
+fn without_body(reply: &Reply) -> Answer {
+    let headers = reply.response.headers();
+    Answer {
+        status: reply.response.status().as_u16(),
+        final_url: reply.url.clone(),
+        hops: reply.hops.clone(),
+        content_type: text(headers, "content-type").map(str::to_owned),
+        content_length: reply.length(),
+        headers: texts(headers),
+        body: Vec::new(),
+        token_sent: reply.token_sent,
+        tries: 1,
+    }
 }
 
 async fn read_error_body(reply: &mut Reply, cap: u64, limits: Limits) -> Vec<u8> {
@@ -209,8 +219,7 @@ async fn read_body(
     let mut body = Vec::new();
     let ends_with_connection = ends_with_connection(&reply.response);
     loop {
-        let next = reply.response.chunk();
-        let bytes = match receive(next, &reply.url, TransportKind::Stalled, limits.silence).await {
+        let bytes = match reply.chunk(limits.silence).await {
             Ok(Some(bytes)) => bytes,
             Ok(None) => return Ok(body),
             // The parser of the document will notice if it is incomplete.

@@ -64,10 +64,10 @@ async fn certificate_for_another_name_is_refused() {
 }
 
 #[tokio::test]
-async fn refuses_redirect_from_https_to_http() {
+async fn refuses_redirect_from_https_to_http_on_another_host() {
     let plain = Server::start(|_, _| Reaction::answer(200, &[], "ok")).await;
     let (acceptor, _root, ca) = authority("127.0.0.1");
-    let location = plain.url("/").to_string();
+    let location = plain.url("/").as_str().replace("127.0.0.1", "localhost");
     let server = Server::start_tls(acceptor, move |_, _| Reaction::redirect(&location)).await;
     let error = trusting(ca).get(&GetRequest::new(server.url("/"), 10)).await.unwrap_err();
     assert!(matches!(error, HttpError::InsecureRedirect { .. }), "{error}");
@@ -121,4 +121,24 @@ async fn server_that_asks_for_a_certificate_gets_the_users_one() {
     assert_eq!(answer.body, b"ok");
     let of_others = client.specified_by(SpecifiedBy::Others).get(&request).await;
     assert!(of_others.unwrap_err().transport_kind().is_some());
+}
+
+#[tokio::test]
+async fn server_that_only_offers_p521_for_the_key_exchange_is_reached() {
+    let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
+    let key = PrivateKeyDer::try_from(made.signing_key.serialize_der()).unwrap();
+    let mut provider = crate::http::algorithms::provider();
+    provider.kx_groups.retain(|group| group.name() == rustls::NamedGroup::secp521r1);
+    let config = ServerConfig::builder_with_provider(Arc::new(provider))
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_no_client_auth()
+        .with_single_cert(vec![made.cert.der().clone()], key)
+        .unwrap();
+    let acceptor = TlsAcceptor::from(Arc::new(config));
+    let server = Server::start_tls(acceptor, |_, _| Reaction::answer(200, &[], "ok")).await;
+    let ca = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&ca, made.cert.pem()).unwrap();
+    let request = GetRequest::new(server.url("/"), 10);
+    assert_eq!(trusting(ca.path().to_owned()).get(&request).await.unwrap().body, b"ok");
 }
