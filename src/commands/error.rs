@@ -42,8 +42,6 @@ pub(super) enum CommandError {
     Unwritten(#[source] std::io::Error),
     #[error("interrupted")]
     Interrupted,
-    #[error("stopped, because the run needs more than {limit} MiB of memory")]
-    Memory { limit: u32 },
 }
 
 impl CommandError {
@@ -72,12 +70,11 @@ impl Failure for CommandError {
             Self::Platform(source) => source.advice(),
             Self::Tool(source) => source.advice(),
             Self::ProjectFile(source) => source.advice(),
-            Self::NoSuchDirectory { .. }
-            | Self::CurrentDirectory(_)
-            | Self::OwnPath(_) => ExitCode::Local.into(),
-            Self::Runtime(_) => {
-                ExitCode::Local.hint("raise the limits on processes and open files; `ulimit -u -n` shows them")
+            Self::NoSuchDirectory { .. } | Self::CurrentDirectory(_) | Self::OwnPath(_) => {
+                ExitCode::Local.into()
             }
+            Self::Runtime(_) => ExitCode::Local
+                .hint("raise the limits on processes and open files; `ulimit -u -n` shows them"),
             Self::Panic { .. } => {
                 ExitCode::Local.hint("please report it, including the command that you ran")
             }
@@ -87,9 +84,6 @@ impl Failure for CommandError {
             Self::Client(source) => ExitCode::Local.hints(source.hints()),
             Self::Op(source) => source.advice(),
             Self::Login(source) => source.advice(),
-            Self::Memory { .. } => ExitCode::Local.hint(
-                "look for unusually large files in the repository or mirror; if they are needed, raise the limit with `PROVENDER_MEMORY_LIMIT=MIB`",
-            ),
             Self::Interrupted => ExitCode::Interrupted
                 .hint("finished work is kept; run the command again to continue"),
         }

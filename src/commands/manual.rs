@@ -195,10 +195,6 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "Seconds without any data after which a connection is closed. `git` may take ten times as long \
          for a small repository. Default 30. Must be a whole number above 0.",
     ),
-    (
-        "PROVENDER_MEMORY_LIMIT",
-        "The memory in MiB at which a run stops with an error, on Linux. Default 4096. Must be a whole number above 0.",
-    ),
     ("PROVENDER_TRUST_FILENAMES", "If `1` or `true`, same as `--trust-filenames`."),
     (
         "OPENTOFU_ENFORCE_GPG_VALIDATION",

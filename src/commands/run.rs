@@ -18,7 +18,7 @@ use crate::commands::interrupt::{Interruption, WIND_DOWN, outlive_file_size_limi
 use crate::commands::other_tools::{hint, translated};
 use crate::commands::panics::caught;
 use crate::commands::{Cli, Command, GlobalArgs};
-use crate::config::{Environment, environment, invalid_number, memory_limit};
+use crate::config::{Environment, environment, invalid_number};
 use crate::failure::{ExitCode, Failure};
 use crate::process::end_all;
 use crate::ui::{
@@ -80,7 +80,7 @@ fn carry_out(
         return Err(CommandError::usage(error, "write the number without a unit, or unset it"));
     }
     let (command, last_printer) = (cli.command.name(), printer.clone());
-    let interruption = Interruption::watch(memory_limit(environment), move |error| {
+    let interruption = Interruption::watch(move |error| {
         last_printer.remove_bars();
         report_failure(&last_printer, command, &error);
     });

@@ -76,9 +76,6 @@ pub const TF_PROVIDER_DOWNLOAD_RETRY: &str = "TF_PROVIDER_DOWNLOAD_RETRY";
 /// Seconds without any data after which a transfer is stopped. Only positive integers are accepted.
 pub const PROVENDER_STALL_TIMEOUT: &str = "PROVENDER_STALL_TIMEOUT";
 
-/// The memory that a run may use, in MiB. Only positive integers are accepted.
-pub const PROVENDER_MEMORY_LIMIT: &str = "PROVENDER_MEMORY_LIMIT";
-
 /// The root module's data directory, instead of `.terraform`. Ignored if empty.
 pub const TF_DATA_DIR: &str = "TF_DATA_DIR";
 

@@ -39,7 +39,7 @@ pub use root_module::{RootModule, data_dir};
 pub use root_modules::{FoundRootModule, FoundRootModules, RootModuleSearch, find_root_modules};
 pub use root_modules_error::{RootModulesError, SkippedDirectory};
 pub use scan::{CallSource, ModuleCall, ModuleKind, ModuleScan, ScanError, scan_module};
-pub use settings::{Patience, invalid_number, memory_limit};
+pub use settings::{Patience, invalid_number};
 pub use state::{StateAddresses, StateError, StateProviders, providers_in_state, state_files};
 pub use tool_choice::{ChosenBy, ToolChoice};
 pub use user_dirs::{default_cache_dir, home_dir, temp_dir, user_data_dir};

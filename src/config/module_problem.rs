@@ -75,9 +75,6 @@ pub enum ModuleProblem {
     /// More than any real configuration has.
     #[error("there are more than {0} modules")]
     TooMany(usize),
-    /// More than any real configuration has.
-    #[error("the modules contain more than {0} MiB of configuration and values")]
-    TooLarge(usize),
     /// The cause is reported with the other call.
     #[error("its directory cannot be read; see the error for module `{0}`")]
     SameDirectory(CallKey),
@@ -135,7 +132,6 @@ impl Failure for ModuleProblem {
             Self::Cycle(_)
             | Self::TooDeep(_)
             | Self::TooMany(_)
-            | Self::TooLarge(_)
             | Self::SameDirectory(_)
             | Self::NoDirectory { .. }
             | Self::OutsidePackage { .. } => ExitCode::Local.into(),

@@ -11,8 +11,8 @@
 //!   that are only called by tests may call the root module, because only the root module's tests
 //!   are read.
 //! - *Circles that change their source in each round*, and trees that double at each level: refused
-//!   beyond [`MAX_DEPTH`] levels and [`MAX_MODULES`] modules. The values passed between modules are
-//!   limited too, and each directory is read only once, however often it is called.
+//!   beyond [`MAX_DEPTH`] levels and [`MAX_MODULES`] modules. Each directory is read
+//!   only once, however often it is called.
 //! - *A downloaded module that calls directories beside its package*, by name or through a link, to
 //!   have them read: refused if the package is known ([`ModuleWalk::place`]).
 //! - *A call with the whole disk as its package, `/.//DIR`, whose module can then read every file*:
@@ -145,10 +145,9 @@ impl ModuleWalk {
             ignores_case: disk::ignores_case(&root.dir),
             ..Self::of_calls(root.tool)
         };
-        let (within, bytes) = (walk.own_boundary("."), &walk.reader.bytes);
-        let parsed =
-            ParsedModule::read(&root.dir, within.as_ref(), root.tool, ModuleKind::Root, bytes)?;
-        let scan = parsed.scan(inputs, bytes)?;
+        let within = walk.own_boundary(".");
+        let parsed = ParsedModule::read(&root.dir, within.as_ref(), root.tool, ModuleKind::Root)?;
+        let scan = parsed.scan(inputs)?;
         walk.calls = parsed.call_count();
         let is_own = root.is_own;
         let package = within.filter(|_| !is_own);
@@ -308,8 +307,7 @@ impl ModuleWalk {
                 Err(problem) => self.fail(&ready.key, &ready.place, problem),
             }
         }
-        let bytes = &self.reader.bytes;
-        let scans = in_parallel(&admitted, |(module, inputs, ..)| module.scan(inputs, bytes));
+        let scans = in_parallel(&admitted, |(module, inputs, ..)| module.scan(inputs));
         for ((_, _, ready, above), scan) in admitted.into_iter().zip(scans) {
             match scan {
                 Ok(scan) => self.enter(ready, &above, scan),
@@ -329,7 +327,7 @@ impl ModuleWalk {
         if self.calls > MAX_MODULES {
             return Err(ModuleProblem::TooMany(MAX_MODULES));
         }
-        self.reader.check_size()
+        Ok(())
     }
 
     /// The boundary for reading a module: its package, or the repository if the module is on the

@@ -16,7 +16,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
 use std::path::{Component, Path, PathBuf};
-use std::time::{Duration, Instant};
 use std::{fs, io};
 
 use crate::address::{DirPattern, Tool};
@@ -34,9 +33,6 @@ const MAX_DEPTH: usize = 128;
 
 /// The maximum number of directories.
 const MAX_DIRECTORIES: usize = 1 << 20;
-
-/// The total time for comparing directories with patterns. This also limits the memory that patterns use.
-const MATCHING_TIME: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Clone)]
 pub struct RootModuleSearch {
@@ -153,8 +149,6 @@ struct Walk<'s> {
     skipped: Vec<SkippedDirectory>,
     /// For each pattern, whether it has matched a directory.
     matched: Vec<bool>,
-    /// What is left of [`MATCHING_TIME`].
-    matching_time: Duration,
 }
 
 impl<'s> Walk<'s> {
@@ -173,7 +167,6 @@ impl<'s> Walk<'s> {
             candidates: BTreeMap::new(),
             skipped: Vec::new(),
             matched: vec![false; search.excluded.len()],
-            matching_time: MATCHING_TIME,
         }
     }
 
@@ -203,9 +196,6 @@ impl<'s> Walk<'s> {
             Ok(names) => self.take(place, dir, names),
             Err(error) if is_top => return Err(error.into()),
             Err(error) => self.skipped.push(SkippedDirectory::Unreadable(error)),
-        }
-        if self.matching_time.is_zero() {
-            return Err(RootModulesError::SlowPatterns);
         }
         Ok(())
     }
@@ -241,13 +231,12 @@ impl<'s> Walk<'s> {
     }
 
     fn excludes(&mut self, relative: &Path) -> bool {
-        let (start, mut is_excluded) = (Instant::now(), false);
+        let mut is_excluded = false;
         for (pattern, has_matched) in self.search.excluded.iter().zip(&mut self.matched) {
-            if !self.matching_time.is_zero() && pattern.matches(relative) {
+            if pattern.matches(relative) {
                 (*has_matched, is_excluded) = (true, true);
             }
         }
-        self.matching_time = self.matching_time.saturating_sub(start.elapsed());
         is_excluded
     }
 

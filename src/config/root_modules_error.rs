@@ -34,8 +34,6 @@ pub enum RootModulesError {
     /// Deeper than any real repository.
     #[error("`{}` is more than {limit} levels deep", dir.display())]
     TooDeep { dir: PathBuf, limit: usize },
-    #[error("matching the patterns for excluded directories takes too long")]
-    SlowPatterns,
     #[error(transparent)]
     Unreadable(#[from] DiskError),
 }
@@ -52,7 +50,6 @@ impl Failure for RootModulesError {
                 .hint("choose a directory that contains `*.tf` files or a lock file, at any depth, with `--chdir DIR`"),
             Self::TooMany { .. } | Self::TooDeep { .. } => ExitCode::Local
                 .hint("choose a directory closer to the root modules with `--chdir DIR`"),
-            Self::SlowPatterns => ExitCode::Local.hint("use fewer or simpler patterns in `provender.hcl` and `--exclude`"),
             Self::Unreadable(source) => source.advice(),
             Self::Skipped { skipped } => {
                 let is_linked =

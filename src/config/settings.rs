@@ -36,16 +36,11 @@ impl Patience {
     }
 }
 
-/// The memory that a run may use, in MiB.
-pub fn memory_limit(environment: &Environment) -> u32 {
-    positive(environment, environment::PROVENDER_MEMORY_LIMIT).unwrap_or(4096)
-}
-
 /// A variable of our own that is set to something else than a positive integer.
 pub fn invalid_number(environment: &Environment) -> Option<&'static str> {
-    let names = [environment::PROVENDER_MEMORY_LIMIT, environment::PROVENDER_STALL_TIMEOUT];
-    let is_invalid = |name: &&str| positive(environment, name).is_none();
-    names.into_iter().filter(|name| environment.non_empty(name).is_some()).find(is_invalid)
+    let name = environment::PROVENDER_STALL_TIMEOUT;
+    let is_invalid = environment.non_empty(name).is_some() && positive(environment, name).is_none();
+    is_invalid.then_some(name)
 }
 
 fn positive(environment: &Environment, name: &str) -> Option<u32> {

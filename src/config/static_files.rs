@@ -19,9 +19,6 @@ use crate::config::values::{Given, Inputs, Withheld, values_of_file};
 use crate::disk::{self, Boundary};
 use crate::document::{MAX_HCL_BYTES, hcl};
 
-/// The maximum size of the values in all files.
-const MOST_BYTES: usize = 32 << 20;
-
 /// Adds the values of the files in `dir` to `inputs`. As in the tools, later files take precedence.
 pub(super) fn add_values_of_files(dir: &Path, repository: &Boundary, inputs: &mut Inputs) {
     for name in names(dir) {
@@ -53,14 +50,7 @@ fn is_behind_link(file: &Path, dir: &Path, real: &Path) -> bool {
 }
 
 fn add(file: &Path, content: Result<Vec<u8>, String>, inputs: &mut Inputs) {
-    let known: usize = inputs.variables.values().map(Given::bytes).sum();
-    let fitting = |new: BTreeMap<String, Given>| {
-        if known + new.values().map(Given::bytes).sum::<usize>() > MOST_BYTES {
-            return Err("the values of all files are too large together".to_owned());
-        }
-        Ok(new)
-    };
-    match content.and_then(|bytes| values(file, bytes)).and_then(fitting) {
+    match content.and_then(|bytes| values(file, bytes)) {
         Ok(values) => inputs.variables.extend(values),
         Err(reason) => inputs.forget(Withheld::File { file: file.to_owned(), reason }),
     }
@@ -216,18 +206,5 @@ mod tests {
             assert!(reason.contains(expected.unwrap_or_default()), "{reason}");
             std::fs::remove_file(&link).unwrap();
         }
-    }
-
-    #[test]
-    fn values_of_many_files_have_one_limit() {
-        let root = tempfile::tempdir().unwrap();
-        for number in 0..10 {
-            let text = format!("v{number} = indent(5000000, \"\\n\")\n#{}\n", "x".repeat(17_000));
-            std::fs::write(root.path().join(format!("{number}.auto.tfvars")), text).unwrap();
-        }
-        let mut inputs = Inputs::of_root();
-        add_values_of_files(root.path(), &Boundary::of(root.path()), &mut inputs);
-        assert!(inputs.unread.is_some());
-        assert!(inputs.variables.values().map(Given::bytes).sum::<usize>() <= MOST_BYTES);
     }
 }

@@ -3,9 +3,9 @@
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
+use crate::disk::Way;
 use crate::disk::read::read;
 use crate::disk::system::resolved;
-use crate::disk::{Way, follow_links};
 
 /// A directory that reads never leave, wherever the links in it point: a downloaded package or the
 /// user's repository.
@@ -34,9 +34,6 @@ const CACHE_TAG: &str = "CACHEDIR.TAG";
 /// A file in directories with the modules of a root module, which can have any place (`TF_DATA_DIR`).
 const MANIFEST: &str = "modules.json";
 
-/// Each directory on the way to a file takes time, and a stranger can ask for the same file often.
-const DEEPEST: usize = 100;
-
 /// Why something below a boundary is not read.
 #[derive(Debug, thiserror::Error)]
 pub enum BoundaryError {
@@ -44,8 +41,6 @@ pub enum BoundaryError {
     Outside { target: PathBuf, boundary: PathBuf },
     #[error("it points to `{}`, which may contain secrets", target.display())]
     Closed { target: PathBuf },
-    #[error("it points to a file more than {DEEPEST} directories below `{}`", boundary.display())]
-    TooDeep { boundary: PathBuf },
     #[error("it leads out of its package `{}`", package.display())]
     LeavesPackage { package: PathBuf },
     #[error(transparent)]
@@ -186,7 +181,7 @@ impl Boundary {
     pub fn resolve(&self, path: &Path) -> Result<PathBuf, BoundaryError> {
         let Way { target, turns, links } = Way::of(path)?;
         for turn in &turns {
-            follow_links(|| self.admit(path, turn))??;
+            self.admit(path, turn)?;
         }
         self.admit(path, &target)?;
         if !target.starts_with(&self.dir) {
@@ -203,9 +198,6 @@ impl Boundary {
 
     /// Checks a `place` on the way of `path`.
     fn admit(&self, path: &Path, place: &Path) -> Result<(), BoundaryError> {
-        if self.below(place).components().count() > DEEPEST {
-            return Err(BoundaryError::TooDeep { boundary: self.dir.clone() });
-        }
         let mut closed = self.closed_parts(place).into_iter();
         if closed.all(|(dir, depth)| Self::is_own(path, place, dir, depth)) {
             Ok(())
@@ -301,20 +293,6 @@ mod tests {
             let error = boundary.read_capped(&inside.join(name), 9).unwrap_err();
             assert!(matches!(error, BoundaryError::Outside { .. }), "{name}: {error}");
         }
-    }
-
-    #[test]
-    fn links_lead_only_to_usual_depths() {
-        let dir = tempfile::tempdir().unwrap();
-        let deepest = dir.path().join("a/".repeat(DEEPEST));
-        fs::create_dir_all(&deepest).unwrap();
-        fs::write(deepest.join("file"), "").unwrap();
-        symlink(deepest.join("file"), dir.path().join("deeper")).unwrap();
-        symlink(&deepest, dir.path().join("deep")).unwrap();
-        let boundary = Boundary::of(dir.path());
-        boundary.resolve(&dir.path().join("deep")).unwrap();
-        let error = boundary.resolve(&dir.path().join("deeper")).unwrap_err();
-        assert!(matches!(error, BoundaryError::TooDeep { .. }), "{error}");
     }
 
     #[test]

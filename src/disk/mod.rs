@@ -89,7 +89,7 @@ pub use stale::{has_temps_in_use, remove_stale_temps, remove_stale_temps_below};
 pub use stamp::{FileStamp, dirs_below, seal_below, stamps_below, touch, wait_for_clock};
 pub use system::{have_same_owner, link_to_dir};
 pub use temp::{TempFile, is_temp_file};
-pub use time_budget::{InTime, TimeBudget, TimedStep, follow_links};
+pub use time_budget::{InTime, TimeBudget, TimedStep};
 pub use tree::{TreeContent, copy_whole_tree, tree_content};
 pub use wait::{when_downloaded, when_free};
 pub use way::{Way, real_path};

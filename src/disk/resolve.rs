@@ -6,22 +6,18 @@
 use std::io;
 use std::path::Path;
 
-use crate::disk::follow_links;
-
 /// The maximum number of links in a path.
 const MOST_LINKS: usize = 255;
 
 /// Resolves the links in `path`, which uses `/` and is absolute or relative to `base`. The result
 /// is relative unless `path` or a link on the way is absolute. `base` itself is `.`.
 pub fn resolve_links(base: &Path, path: &str) -> io::Result<String> {
-    follow_links(|| {
-        let resolved = resolve(base, path)?;
-        // Text cannot hold every name, and may then be the name of another file.
-        if base.join(&resolved).canonicalize()? != base.join(path).canonicalize()? {
-            return Err(io::ErrorKind::InvalidFilename.into());
-        }
-        Ok(resolved)
-    })?
+    let resolved = resolve(base, path)?;
+    // Text cannot hold every name, and may then be the name of another file.
+    if base.join(&resolved).canonicalize()? != base.join(path).canonicalize()? {
+        return Err(io::ErrorKind::InvalidFilename.into());
+    }
+    Ok(resolved)
 }
 
 /// The text of a path, with `/` between its parts. Except on Windows, `\` can be part of a name.

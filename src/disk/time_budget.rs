@@ -4,19 +4,6 @@ use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// A few dozen links can lead through so many directories that the system needs half a second for one of them,
-/// and a repository can have any number of links to these.
-static LINKS: TimeBudget = TimeBudget::new(Duration::from_secs(120), Duration::from_millis(1));
-
-/// Runs `follow`, which follows links in a directory of others. Fails if this has taken too long in this run.
-pub fn follow_links<T>(follow: impl FnOnce() -> T) -> io::Result<T> {
-    let step = LINKS.begin();
-    if step.is_too_late() {
-        return Err(io::Error::other("it takes too long to follow the links"));
-    }
-    Ok(follow())
-}
-
 /// The time for all steps together.
 #[derive(Debug)]
 pub struct TimeBudget {
@@ -86,7 +73,7 @@ mod tests {
 
     #[test]
     fn only_slow_steps_add_up() {
-        let budget = TimeBudget::new(LINKS.longest, LINKS.usual);
+        let budget = TimeBudget::new(Duration::from_secs(120), Duration::from_millis(1));
         (0..1_000_000).for_each(|_| budget.add(budget.usual));
         assert!(!budget.begin().is_too_late());
         (0..241).for_each(|_| budget.add(Duration::from_millis(500)));

@@ -11,17 +11,11 @@ pub(super) const LOOK_AGAIN: Duration = Duration::from_millis(50);
 /// The number of checks before the user is informed, which take about a second.
 pub(super) const PATIENCE: usize = 20;
 
-/// How long the speed of another process's download is measured.
-const PERIOD: Duration = Duration::from_secs(10);
-
-/// In bytes per second. Usual servers are much faster, also if they send several files at once.
-const SLOWEST: u64 = 100 << 10;
-
-/// However fast it is, a server could send useless bytes for hours.
-const LONGEST: Duration = Duration::from_secs(15 * 60);
+/// How long the download of another process may make no progress.
+const STALL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Like [`when_free`], for what another process is downloading to `part`. Returns `None` once the
-/// download is too slow, because that process may have a slow or hostile server.
+/// download stalls, e.g. because that process is suspended.
 pub async fn when_downloaded<T, E, L>(
     part: &Path,
     look: impl Fn() -> L,
@@ -34,43 +28,19 @@ where
 {
     tokio::select! {
         found = when_free(look, tell) => found.map(Some),
-        () = until_slow(part) => Ok(None),
+        () = until_stalled(part) => Ok(None),
     }
 }
 
-/// Returns once the file `part` grows too slowly. While it does not exist, no download is running.
-async fn until_slow(part: &Path) {
-    let size = || part.symlink_metadata().ok().map(|found| found.len());
-    let (mut start, mut speed) = (Instant::now(), Speed::after(size().unwrap_or_default()));
-    loop {
+/// Returns once the file `part` stops growing. While it does not exist, no download is running.
+async fn until_stalled(part: &Path) {
+    let (mut since, mut last) = (Instant::now(), None);
+    while since.elapsed() < STALL_TIMEOUT {
         tokio::time::sleep(LOOK_AGAIN).await;
-        match size() {
-            None => (start, speed) = (Instant::now(), Speed::after(0)),
-            Some(size) if speed.is_slow(start.elapsed(), size) => return,
-            Some(_) => {}
+        let size = part.symlink_metadata().ok().map(|found| found.len());
+        if size.is_none() || size != last {
+            (since, last) = (Instant::now(), size);
         }
-    }
-}
-
-/// Judges each period of a download by itself, so that a fast start does not excuse a stall.
-struct Speed {
-    since: Duration,
-    size: u64,
-}
-
-impl Speed {
-    fn after(size: u64) -> Self {
-        Self { since: Duration::ZERO, size }
-    }
-
-    fn is_slow(&mut self, waited: Duration, size: u64) -> bool {
-        let period = waited.saturating_sub(self.since);
-        if period <= PERIOD {
-            return false;
-        }
-        let grown = size.saturating_sub(self.size);
-        *self = Self { since: waited, size };
-        waited > LONGEST || grown < period.as_secs() * SLOWEST
     }
 }
 

@@ -8,7 +8,6 @@
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
-use crate::disk::follow_links;
 use crate::disk::system::resolved;
 
 /// How many names the links on one way may have together.
@@ -28,10 +27,10 @@ pub struct Way {
 impl Way {
     pub fn of(path: &Path) -> io::Result<Self> {
         let path = std::path::absolute(path)?;
-        follow_links(|| match resolved(&path) {
+        match resolved(&path) {
             Ok(target) if target == path => Ok(Self { target, ..Self::default() }),
             Ok(_) | Err(_) => Self::step_by_step(&path),
-        })?
+        }
     }
 
     fn step_by_step(path: &Path) -> io::Result<Self> {

@@ -6,7 +6,6 @@ use std::str::FromStr;
 
 use super::constraint::{Constraint, ConstraintOp, Prereleases};
 use super::scan::{Scanned, scan};
-use super::term_filter::TermFilter;
 use super::{ConstraintsError, TermProblem, Version};
 
 /// Longer operators come before those that they begin with.
@@ -22,9 +21,6 @@ const OPERATORS: [(&str, ConstraintOp); 7] = [
 
 /// The maximum number of terms in one text. In a lock file, that is what all modules require.
 const MAX_TERMS: usize = 1000;
-
-/// The maximum number of terms from all places that require a provider.
-const MAX_COMBINED_TERMS: usize = 10_000;
 
 /// Terms that must all be satisfied. Without terms, any version is allowed.
 ///
@@ -59,13 +55,9 @@ impl VersionConstraints {
     }
 
     /// Adds the terms of another constraint, so that a version must satisfy all of them (facts
-    /// 11.9). If there are far too many, no version does.
+    /// 11.9).
     pub fn add(&mut self, other: &Self) {
-        if self.terms.len() + other.terms.len() > MAX_COMBINED_TERMS {
-            *self = Self::exactly(&Version::new(0, 0, 0));
-        } else {
-            self.terms.extend_from_slice(&other.terms);
-        }
+        self.terms.extend_from_slice(&other.terms);
     }
 
     /// Whether `version` is allowed. 0.0.0 never is (facts 11.9).
@@ -73,7 +65,7 @@ impl VersionConstraints {
         self.matching([version], prereleases).next().is_some()
     }
 
-    /// The allowed versions of `available`, in the same order. Sorted versions take the least time.
+    /// The allowed versions of `available`, in the same order.
     pub fn matching<'v>(
         &self,
         available: impl IntoIterator<Item = &'v Version>,
@@ -87,11 +79,10 @@ impl VersionConstraints {
                 || !version.is_prerelease()
                 || exact.as_ref() == Some(version)
         };
-        let mut terms = TermFilter::new(&self.terms);
         available.into_iter().filter(move |version| {
             !version.is_unspecified()
                 && may_match(version)
-                && terms.all(|term| term.holds(version, prereleases))
+                && self.terms.iter().all(|term| term.holds(version, prereleases))
         })
     }
 
@@ -253,11 +244,6 @@ mod tests {
     #[test]
     fn both_constraints_must_hold() {
         let mut both = constraints(">= 1.0");
-        let many = constraints(&[">0"; MAX_TERMS].join(","));
-        let mut far_too_many = VersionConstraints::default();
-        (0..11).for_each(|_| far_too_many.add(&many));
-        assert!(!far_too_many.allows(&Version::new(1, 0, 0), Prereleases::Included));
-        assert_eq!(far_too_many.terms().len(), 1);
         both.add(&constraints("< 2.0"));
         let available = ["0.9.0", "1.5.0", "2.0.0"].map(version);
         assert_eq!(both.select(&available), Some(&available[1]));

@@ -12,7 +12,6 @@ mod module_version;
 mod number;
 mod precedence;
 mod scan;
-mod term_filter;
 
 pub use constraint::{Constraint, ConstraintOp, Prereleases};
 pub use constraints::VersionConstraints;

@@ -6,7 +6,6 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 
-use super::term_filter::TermFilter;
 use super::{ModuleVersion, Prereleases};
 use crate::failure::{Advice, ExitCode, Failure};
 
@@ -69,17 +68,16 @@ impl ModuleConstraints {
     }
 
     /// The versions of `available` that satisfy the terms, in the same order. Prereleases only match if
-    /// they are `included`, or if the constraint is exactly that version. Sorted versions take the least time.
+    /// they are `included`, or if the constraint is exactly that version.
     pub fn matching<'v>(
         &self,
         available: impl IntoIterator<Item = &'v ModuleVersion>,
         prereleases: Prereleases,
         named: NamedPrerelease,
     ) -> impl Iterator<Item = &'v ModuleVersion> {
-        let mut terms = TermFilter::new(&self.terms);
         available.into_iter().filter(move |version| {
             (prereleases == Prereleases::Included || self.may_choose(version, named))
-                && terms.all(|term| term.holds(version))
+                && self.admits(version)
         })
     }
 

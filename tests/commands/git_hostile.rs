@@ -423,20 +423,6 @@ fn a_silent_git_server_is_given_up_and_no_helper_lives_on() {
     assert!(outcome.stderr.contains(words), "{outcome}");
 }
 
-#[cfg(target_os = "linux")]
-#[test]
-fn run_that_takes_too_much_memory_is_stopped() {
-    let mut scene = ModuleScene::new();
-    // The run cannot end by itself, since this server never answers.
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    scene.root("a", [("x", &format!("git::http://{}/x.git", listener.local_addr().unwrap()))]);
-    scene.scene.cx.env("PROVENDER_MEMORY_LIMIT", "1");
-    let outcome = scene.install("a", []).expect_code(1);
-    assert!(outcome.stderr.contains("needs more than 1 MiB of memory"), "{outcome}");
-    scene.scene.cx.env("PROVENDER_MEMORY_LIMIT", "1GiB");
-    scene.install("a", []).expect_code(2);
-}
-
 /// A server that wants the password `hunter2`.
 fn guard(scene: &ModuleScene) {
     scene.server.guard(|request| {

@@ -126,7 +126,6 @@ fn walk(root: &Path, tool: Tool) -> Result<Tree, ScanError> {
             | ModuleProblem::SameKey(_)
             | ModuleProblem::TooDeep(_)
             | ModuleProblem::TooMany(_)
-            | ModuleProblem::TooLarge(_)
             | ModuleProblem::SameDirectory(_)
             | ModuleProblem::Installed { .. }
             | ModuleProblem::NotInstalled

@@ -8,7 +8,7 @@ use std::thread::{self, ScopedJoinHandle};
 
 use crate::address::{CallKey, Tool};
 use crate::config::module_problem::ModuleProblem;
-use crate::config::scan::{ModuleKind, ParsedModule, ScannedBytes};
+use crate::config::scan::{ModuleKind, ParsedModule};
 use crate::disk::Boundary;
 use crate::document::spawn_deep;
 
@@ -28,22 +28,9 @@ type Place = (PathBuf, Option<Boundary>);
 #[derive(Debug, Default)]
 pub(super) struct ModuleReader {
     modules: BTreeMap<Place, Result<Arc<ParsedModule>, CallKey>>,
-    pub(super) bytes: ScannedBytes,
 }
 
-/// The maximum size of the configuration in a tree, including the values that modules pass to each
-/// other.
-pub(super) const MAX_BYTES: usize = 256 << 20;
-
 impl ModuleReader {
-    /// Fails once the tree is too large.
-    pub(super) fn check_size(&self) -> Result<(), ModuleProblem> {
-        if self.bytes.get() > MAX_BYTES {
-            return Err(ModuleProblem::TooLarge(MAX_BYTES >> 20));
-        }
-        Ok(())
-    }
-
     /// Returns the modules in the order of their calls.
     pub(super) fn read<'w>(
         &mut self,
@@ -57,9 +44,7 @@ impl ModuleReader {
         new.sort();
         new.dedup();
         let parse = |(dir, within): &&Place| {
-            self.check_size()?;
-            let read =
-                ParsedModule::read(dir, within.as_ref(), tool, ModuleKind::Called, &self.bytes);
+            let read = ParsedModule::read(dir, within.as_ref(), tool, ModuleKind::Called);
             read.map_err(ModuleProblem::from)
         };
         let parsed = in_parallel(&new, parse);

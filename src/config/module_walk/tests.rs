@@ -238,20 +238,6 @@ fn a_package_has_no_files_elsewhere_read() {
 }
 
 #[test]
-fn nothing_is_read_once_a_tree_is_too_large_even_with_broken_modules() {
-    let dir = tempfile::tempdir().unwrap();
-    let broken = "x {".repeat(10);
-    let calls: String = (0..1000).map(|at| call(&format!("m{at}"), &format!("./{at}"))).collect();
-    write(dir.path(), &[("main.tf", &calls)]);
-    (0..1000).for_each(|at| write(dir.path(), &[(&format!("{at}/main.tf"), &broken)]));
-    let mut walk = start(dir.path(), Tool::Tofu).unwrap();
-    walk.reader.bytes.add(reader::MAX_BYTES - walk.reader.bytes.get());
-    walk.advance();
-    let read = walk.reader.bytes.get() - reader::MAX_BYTES;
-    assert!((1..=AT_ONCE * broken.len()).contains(&read), "{read}");
-}
-
-#[test]
 fn sources_that_differ_only_in_masked_parts_are_not_a_circle() {
     let [a, b] = ["a", "b"].map(|name| call(name, &format!("https://h/x.zip?name=secret-{name}")));
     let files = [("main.tf", &*a), ("modules/a/main.tf", &b), ("modules/a.b/main.tf", &a)];

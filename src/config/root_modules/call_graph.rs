@@ -10,7 +10,6 @@ use std::path::Path;
 use super::Candidate;
 use crate::address::clean_path;
 use crate::config::scan::LocalCalls;
-use crate::disk::follow_links;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Standing {
@@ -48,7 +47,7 @@ impl<'c> CallGraph<'c> {
                 // Like the tools, as text: `./link/../b` is `./b`, wherever the link leads.
                 let sources = sources.iter().map(|source| clean_path(source));
                 let dirs = sources.map(|source| candidate.root.dir.join(source));
-                let real = dirs.filter_map(|dir| follow_links(|| dir.canonicalize()).ok()?.ok());
+                let real = dirs.filter_map(|dir| dir.canonicalize().ok());
                 let others = real.filter(|dir| *dir != candidate.real);
                 others.filter_map(|dir| numbers.get(&*dir).copied()).collect()
             };

@@ -304,13 +304,3 @@ fn tree_without_root_modules_is_an_error() {
     let error = find_root_modules(&tree.search(ASSUMED, ".terraform")).unwrap_err();
     assert!(matches!(error, RootModulesError::None { .. }), "{error}");
 }
-
-#[test]
-fn refuses_patterns_that_take_too_long() {
-    let tree = Tree::of(&[("a/main.tf", &[])]);
-    let excluded = vec![DirPattern::parse("*a???").unwrap()];
-    let search = RootModuleSearch { excluded, ..tree.search(ASSUMED, ".terraform") };
-    let mut walk = Walk { matching_time: Duration::from_nanos(1), ..Walk::new(&search, 9) };
-    let top = walk.next().unwrap();
-    assert!(matches!(walk.visit(top), Err(RootModulesError::SlowPatterns)));
-}

@@ -7,7 +7,7 @@ use std::path::Path;
 use super::file_set::{FileName, FileSet};
 use super::module_call::is_local;
 use super::problem::ScanError;
-use super::scanner::{ModuleKind, ParsedModule, ScannedBytes};
+use super::scanner::{ModuleKind, ParsedModule};
 use super::source_file::SourceFile;
 use crate::address::Tool;
 
@@ -36,8 +36,7 @@ impl LocalCalls {
     /// In invalid configuration, calls are searched for in the text, including comments. That is
     /// enough to see which directories may be called, but is never used to install anything.
     pub fn of(directory: &Path, tool: Tool) -> Result<Option<Self>, ScanError> {
-        match ParsedModule::read(directory, None, tool, ModuleKind::Root, &ScannedBytes::default())
-        {
+        match ParsedModule::read(directory, None, tool, ModuleKind::Root) {
             Ok(module) => {
                 let has_backend = module.has_backend();
                 let calls = || Self { has_backend, ..Self::of_sources(module.written_sources()) };

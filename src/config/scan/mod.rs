@@ -41,6 +41,6 @@ pub use module_call::{CallSource, ModuleCall};
 pub(in crate::config) use problem::LINKS;
 pub use problem::{Location, Problem, ScanError};
 pub use requirements::RequiredVersion;
-pub use scanner::{Declarations, ModuleKind, ModuleScan, ParsedModule, ScannedBytes, scan_module};
+pub use scanner::{Declarations, ModuleKind, ModuleScan, ParsedModule, scan_module};
 pub use syntax::MAX_VALUE_DEPTH;
 pub use tool_signs::signs_of_tools;

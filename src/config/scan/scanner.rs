@@ -7,7 +7,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::declaration::Declarer;
 use super::file_set::{FileName, FileSet, Syntax};
@@ -48,20 +47,6 @@ pub struct ModuleScan {
     pub module_calls: Vec<ModuleCall>,
 }
 
-/// The size of all files that were read and all values that were computed, even for modules with problems.
-#[derive(Debug, Default)]
-pub struct ScannedBytes(AtomicUsize);
-
-impl ScannedBytes {
-    pub fn get(&self) -> usize {
-        self.0.load(Ordering::Relaxed)
-    }
-
-    pub(in crate::config) fn add(&self, bytes: usize) {
-        self.0.fetch_add(bytes, Ordering::Relaxed);
-    }
-}
-
 /// The declarations in the files of a module.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Declarations {
@@ -87,8 +72,7 @@ pub fn scan_module(
     tool: Tool,
     kind: ModuleKind,
 ) -> Result<ModuleScan, ScanError> {
-    let total = ScannedBytes::default();
-    ParsedModule::read(directory, None, tool, kind, &total)?.scan(&Inputs::of_root(), &total)
+    ParsedModule::read(directory, None, tool, kind)?.scan(&Inputs::of_root())
 }
 
 /// The files of a module, parsed and checked.
@@ -133,37 +117,25 @@ impl ParsedModule {
         within: Option<&Boundary>,
         tool: Tool,
         kind: ModuleKind,
-        total: &ScannedBytes,
     ) -> Result<Self, ScanError> {
         let unreadable = |source| ScanError::Directory { directory: directory.to_owned(), source };
         let files = FileSet::list(directory, tool, kind).map_err(unreadable)?;
-        let scanner = Scanner {
-            directory,
-            within,
-            tool,
-            bytes: 0,
-            total,
-            problems: FoundProblems::default(),
-        };
+        let scanner =
+            Scanner { directory, within, tool, bytes: 0, problems: FoundProblems::default() };
         on_deep_stack(|| scanner.parse(&files)).map_err(unreadable)?
     }
 
     /// Evaluates the module with these inputs.
-    pub fn scan(&self, inputs: &Inputs, total: &ScannedBytes) -> Result<ModuleScan, ScanError> {
+    pub fn scan(&self, inputs: &Inputs) -> Result<ModuleScan, ScanError> {
         let mut problems = FoundProblems::default();
-        let scan = on_deep_stack(|| self.calls_with(inputs, total, &mut problems));
+        let scan = on_deep_stack(|| self.calls_with(inputs, &mut problems));
         let module_calls = scan
             .map_err(|source| ScanError::Directory { directory: self.directory.clone(), source })?;
         problems.refuse(&self.directory)?;
         Ok(ModuleScan { declared: Arc::clone(&self.declared), module_calls })
     }
 
-    fn calls_with(
-        &self,
-        inputs: &Inputs,
-        total: &ScannedBytes,
-        problems: &mut FoundProblems,
-    ) -> Vec<ModuleCall> {
+    fn calls_with(&self, inputs: &Inputs, problems: &mut FoundProblems) -> Vec<ModuleCall> {
         let scope = Scope::new(self.tool, inputs, &self.variables, &self.locals);
         let calls = self.calls.iter();
         let checked: Vec<_> =
@@ -173,9 +145,7 @@ impl ParsedModule {
             arguments: call.values(&scope),
             ..finished
         };
-        let calls = checked.into_iter().map(with_arguments).collect();
-        total.add(scope.bytes());
-        calls
+        checked.into_iter().map(with_arguments).collect()
     }
 }
 
@@ -184,7 +154,6 @@ struct Scanner<'d> {
     within: Option<&'d Boundary>,
     tool: Tool,
     bytes: usize,
-    total: &'d ScannedBytes,
     problems: FoundProblems,
 }
 
@@ -225,7 +194,7 @@ impl Scanner<'_> {
         };
         if !self.problems.is_empty() {
             // All problems are reported at once.
-            parsed.calls_with(&Inputs::of_root(), self.total, &mut self.problems);
+            parsed.calls_with(&Inputs::of_root(), &mut self.problems);
         }
         self.problems.refuse(self.directory)?;
         Ok(parsed)
@@ -266,7 +235,6 @@ impl Scanner<'_> {
             }
         };
         self.bytes += source.text().len();
-        self.total.add(source.text().len());
         if self.bytes > MOST_BYTES {
             let text = format!("the files of the module have more than {} MiB", MOST_BYTES >> 20);
             self.problems.push(Problem::new(&source.location(0), text));

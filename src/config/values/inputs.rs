@@ -57,15 +57,6 @@ impl Inputs {
 }
 
 impl Given {
-    /// The approximate size of the value.
-    pub(in crate::config) fn bytes(&self) -> usize {
-        match self {
-            Self::Value(Ok(value)) => value.size().bytes,
-            Self::Value(Err(_)) => 0,
-            Self::Text(text) => text.len(),
-        }
-    }
-
     pub(in crate::config) fn withheld(reason: Withheld) -> Self {
         Self::Value(Err(ValueProblem::Withheld(reason)))
     }

@@ -44,11 +44,6 @@ impl<'s> Scope<'s> {
         }
     }
 
-    /// The approximate size of all values.
-    pub(in crate::config) fn bytes(&self) -> usize {
-        self.budget.spent()
-    }
-
     pub(in crate::config) fn evaluate(&self, text: &ExpressionText) -> Outcome {
         self.evaluate_at(text, 0)
     }

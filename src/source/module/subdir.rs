@@ -7,7 +7,7 @@ use std::fs;
 use std::path::Path;
 
 use crate::address::{OutsidePackage, PackageDir};
-use crate::disk::{self, Boundary};
+use crate::disk::Boundary;
 use crate::source::ModuleFetchError;
 use crate::source::module::name_pattern::NamePattern;
 
@@ -82,7 +82,7 @@ fn matching(
     };
     if !part.contains(PackageDir::WILDCARDS) {
         let path = joined(part);
-        let is_there = disk::follow_links(|| root.join(&path).exists()).unwrap_or(false);
+        let is_there = root.join(&path).exists();
         return is_there.then_some(path).into_iter().collect();
     }
     let (Some(pattern), Ok(entries)) = (pattern, fs::read_dir(root.join(dir))) else {
