@@ -7,7 +7,6 @@
 
 use std::cmp::Ordering;
 use std::fmt;
-use std::num::IntErrorKind;
 use std::str::FromStr;
 
 use crate::failure::{Advice, ExitCode, Failure};
@@ -169,7 +168,6 @@ fn compare_prereleases(one: &str, other: &str) -> Ordering {
 }
 
 /// Numbers are lower than words. A missing part is lower than a number and higher than a word.
-/// As in the tools, different parts are never equal: each of `1` and `01` is lower than the other.
 fn compare_parts(one: &str, other: &str) -> Ordering {
     let number = |part: &str| part.parse::<i64>().ok();
     match (number(one), number(other)) {
@@ -180,19 +178,9 @@ fn compare_parts(one: &str, other: &str) -> Ordering {
         (None, _) if other.is_empty() => Ordering::Less,
         (Some(_), None) => Ordering::Less,
         (None, Some(_)) => Ordering::Greater,
-        (None, None) if one > other => Ordering::Greater,
-        _ if clamped(one) > clamped(other) => Ordering::Greater,
-        _ => Ordering::Less,
+        (Some(first), Some(second)) => first.cmp(&second).then_with(|| one.cmp(other)),
+        (None, None) => one.cmp(other),
     }
-}
-
-/// The number that the tools see in a part: the nearest one if it is too large, and 0 for a word.
-fn clamped(part: &str) -> i64 {
-    let (sign, digits) = part.strip_prefix('-').map_or((1, part), |digits| (-1, digits));
-    let size = digits.parse::<u64>().unwrap_or_else(|error| {
-        if *error.kind() == IntErrorKind::PosOverflow { u64::MAX } else { 0 }
-    });
-    (sign * i128::from(size)).try_into().unwrap_or(if sign > 0 { i64::MAX } else { i64::MIN })
 }
 
 impl fmt::Display for ModuleVersion {
@@ -281,21 +269,6 @@ mod tests {
         sorted.reverse();
         sorted.sort_by(ModuleVersion::total_cmp);
         assert_eq!(sorted, ascending.map(version));
-    }
-
-    #[test]
-    fn odd_prereleases_compare_as_in_the_tools() {
-        for (one, other, expected) in [
-            ("01", "1", Ordering::Less),
-            ("1", "01", Ordering::Less),
-            ("0", "-0", Ordering::Less),
-            ("9223372036854775808", "a", Ordering::Greater),
-            ("9223372036854775808x", "a", Ordering::Less),
-            ("a", "9223372036854775808", Ordering::Greater),
-        ] {
-            let [one, other] = [one, other].map(|pre| version(&format!("1.0.0-{pre}")));
-            assert_eq!(one.cmp_precedence(&other), expected, "{one} {other}");
-        }
     }
 
     #[test]

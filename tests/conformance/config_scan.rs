@@ -204,7 +204,7 @@ fn error_names(error: &ScanError) -> Vec<&'static str> {
 
 /// The names of the first entry whose text is in `message`.
 fn problem_names(message: &str) -> &'static [&'static str] {
-    const NAMES: [(&str, &[&str]); 17] = [
+    const NAMES: [(&str, &[&str]); 14] = [
         ("syntax error: ", &["syntax_error"]),
         ("must be an object or a list of objects", &["json_shape"]),
         ("must be in a `terraform` block", &["required_providers_not_in_terraform_block"]),
@@ -215,9 +215,6 @@ fn problem_names(message: &str) -> &'static [&'static str] {
         ("constraint must be a constant string", &["constraint_not_string"]),
         ("is not a version constraint for providers", &["constraint_bad_for_providers"]),
         ("is not a version constraint", &["constraint_bad"]),
-        ("cannot have a version constraint", &["builtin_provider_with_version"]),
-        ("cannot be used in a `provider` block", &["reserved_argument"]),
-        ("do not support language experiments", &["experiments_refused"]),
         ("is not a valid name;", &["module_name_invalid"]),
         (
             "its source is not a registry address",

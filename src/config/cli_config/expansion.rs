@@ -5,7 +5,7 @@ use crate::config::Environment;
 /// Replaces each reference with the value of the variable, or with nothing if it is unset. `~` is
 /// not special.
 ///
-/// A lone `$` is kept. `$$`, other one-character shell parameters and an unclosed `${` are removed.
+/// A `$` that begins no reference is kept.
 pub(super) fn expand(text: &str, environment: &Environment) -> String {
     replaced(text, |name| environment.get(name).unwrap_or_default())
 }
@@ -30,44 +30,23 @@ fn replaced<'v>(text: &str, mut value_of: impl FnMut(&str) -> &'v str) -> String
     let mut rest = text;
     while let Some((before, after)) = rest.split_once('$') {
         expanded.push_str(before);
-        let (reference, remaining) = reference(after);
-        match reference {
-            Reference::Variable(name) => {
-                expanded.push_str(value_of(name));
-            }
-            Reference::Broken => {}
-            Reference::Dollar => expanded.push('$'),
-        }
+        let (value, remaining) =
+            reference(after).map_or(("$", after), |(name, remaining)| (value_of(name), remaining));
+        expanded.push_str(value);
         rest = remaining;
     }
     expanded.push_str(rest);
     expanded
 }
 
-enum Reference<'t> {
-    Variable(&'t str),
-    Broken,
-    Dollar,
-}
-
-/// The reference after a `$`, and the text that follows it.
-fn reference(after: &str) -> (Reference<'_>, &str) {
-    if let Some(inside) = after.strip_prefix('{') {
-        return match inside.split_once('}') {
-            Some(("", rest)) => (Reference::Broken, rest),
-            Some((name, rest)) => (Reference::Variable(name), rest),
-            None => (Reference::Broken, inside),
-        };
-    }
-    if after.starts_with(|c: char| "*#$@!?-".contains(c) || c.is_ascii_digit()) {
-        let (name, rest) = after.split_at(1);
-        return (Reference::Variable(name), rest);
-    }
+/// The name of the variable after a `$`, and the text that follows it.
+fn reference(after: &str) -> Option<(&str, &str)> {
     let end = after.find(|c: char| c != '_' && !c.is_ascii_alphanumeric()).unwrap_or(after.len());
-    match after.split_at(end) {
-        ("", rest) => (Reference::Dollar, rest),
-        (name, rest) => (Reference::Variable(name), rest),
-    }
+    let found = match after.strip_prefix('{') {
+        Some(inside) => inside.split_once('}'),
+        None => Some(after.split_at(end)),
+    };
+    found.filter(|(name, _)| !name.is_empty())
 }
 
 #[cfg(test)]
@@ -93,9 +72,9 @@ mod tests {
             ("${HOME}x$A_1", "/hxa"),
             ("$NOPE/x", "/x"),
             ("~/x", "~/x"),
-            ("a$$b", "ab"),
+            ("a$*b", "a$*b"),
             ("a$ b$", "a$ b$"),
-            ("a${}b${c", "abc"),
+            ("a${}b${c", "a${}b${c"),
         ] {
             assert_eq!(expand(given, &environment), expected, "{given}");
         }

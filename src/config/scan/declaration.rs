@@ -3,7 +3,6 @@
 use super::constant;
 use super::problem::{FoundProblems, Location, Problem};
 use super::required_providers::check_name;
-use super::schema::RESERVED_ARGUMENTS;
 use super::syntax::{Attribute, Block, Value};
 use crate::address::Tool;
 
@@ -74,16 +73,6 @@ impl Declarer<'_> {
         if let Err(text) = check_name(&block.labels[0], self.tool) {
             self.problem(&block.at, text);
             return None;
-        }
-        if self.tool == Tool::Terraform {
-            for reserved in RESERVED_ARGUMENTS {
-                if let Some(attribute) = block.content.attribute(reserved) {
-                    let text = format!(
-                        "`{reserved}` is reserved and cannot be used in a `provider` block"
-                    );
-                    self.problem(&attribute.at, text);
-                }
-            }
         }
         Some(ProviderBlock::new(block))
     }

@@ -3,11 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::declaration::{Declarer, Import, ProviderBlock, Resource};
-use super::loose_constraints::{self, Form};
-use super::module_call::{Call, constraint};
+use super::module_call::Call;
 use super::problem::{Location, escaped};
 use super::required_providers::{self, Requirement};
-use super::requirements::RequiredVersion;
 use super::syntax::{Block, Content, Value};
 use crate::address::Tool;
 use crate::config::values::{ExpressionText, Variable};
@@ -28,7 +26,6 @@ pub(super) struct Module {
     pub(super) resources: BTreeMap<ResourceKey, Resource>,
     pub(super) imports: Vec<Import>,
     pub(super) calls: BTreeMap<String, Call>,
-    pub(super) required_versions: Vec<RequiredVersion>,
     pub(super) variables: BTreeMap<String, Variable>,
     pub(super) locals: BTreeMap<String, ExpressionText>,
     /// Where the state is, if a `backend` or `cloud` block says so.
@@ -42,8 +39,6 @@ impl Module {
             declarer.problem(&block.at, "`required_providers` must be in a `terraform` block");
         }
         for block in content.blocks("terraform") {
-            check_experiments(block, declarer);
-            self.required_versions.extend(required_version(block, declarer));
             for required in block.content.blocks("required_providers") {
                 self.add_required_providers(required, declarer);
             }
@@ -53,10 +48,7 @@ impl Module {
                 continue;
             };
             let key = (provider.name.clone(), provider.alias.clone());
-            let name = format!("provider.{}", provider.name);
-            let at = provider.at.clone();
-            let earlier = self.providers.insert(key, provider);
-            declared_once(&name, &at, earlier.map(|earlier| earlier.at), declarer);
+            self.providers.insert(key, provider);
         }
         for block in resource_blocks(content) {
             self.add_resource(block, declarer);
@@ -67,10 +59,13 @@ impl Module {
         self.imports.extend(content.blocks("import").map(|block| declarer.import(block)));
         self.add_names(content);
         for call in content.blocks("module").map(Call::new) {
-            let (name, at) = (call.name.clone(), call.at.clone());
-            let earlier = self.calls.insert(name.clone(), call);
-            let shown = format!("module.{name}");
-            declared_once(&shown, &at, earlier.map(|earlier| earlier.at), declarer);
+            let (name, at) = (escaped(&call.name), call.at.clone());
+            if let Some(Call { at: first, .. }) = self.calls.insert(call.name.clone(), call) {
+                let text = format!(
+                    "`module.{name}` is declared twice; the first declaration is at {first}"
+                );
+                declarer.problem(&at, text);
+            }
         }
     }
 
@@ -105,21 +100,11 @@ impl Module {
     }
 
     fn add_resource(&mut self, block: &Block, declarer: &mut Declarer<'_>) {
-        let key = resource_key(block);
-        let earlier = self.resources.insert(key.clone(), declarer.resource(block));
-        let name = format!("{}.{}.{}", key.0, key.1, key.2);
-        declared_once(&name, &block.at, earlier.map(|earlier| earlier.at), declarer);
+        self.resources.insert(resource_key(block), declarer.resource(block));
     }
 
     pub(super) fn override_with(&mut self, content: &Content, declarer: &mut Declarer<'_>) {
         self.state = state_place(content).or(self.state.take());
-        let versions: Vec<_> = content
-            .blocks("terraform")
-            .filter_map(|block| required_version(block, declarer))
-            .collect();
-        if !versions.is_empty() {
-            self.required_versions = versions;
-        }
         for block in content.blocks("terraform") {
             for required in block.content.blocks("required_providers") {
                 let entries = required_providers::read(required, declarer.tool, declarer.problems);
@@ -164,9 +149,6 @@ impl Module {
         let key = resource_key(block);
         if let Some(base) = self.resources.get_mut(&key) {
             base.provider = later.provider.or(base.provider.take());
-        } else {
-            let name = escaped(&format!("{}.{}.{}", key.0, key.1, key.2));
-            declarer.problem(&block.at, format!("`{name}` does not override anything"));
         }
     }
 }
@@ -233,49 +215,4 @@ fn resource_blocks(content: &Content) -> impl Iterator<Item = &Block> {
 
 fn resource_key(block: &Block) -> ResourceKey {
     (block.kind, block.labels[0].clone(), block.labels[1].clone())
-}
-
-fn declared_once(
-    name: &str,
-    at: &Location,
-    earlier: Option<Location>,
-    declarer: &mut Declarer<'_>,
-) {
-    if let Some(first) = earlier {
-        let name = escaped(name);
-        let text = format!("`{name}` is declared twice; the first declaration is at {first}");
-        declarer.problem(at, text);
-    }
-}
-
-/// Releases of `terraform` refuse all experiments.
-fn check_experiments(block: &Block, declarer: &mut Declarer<'_>) {
-    let Some(experiments) = block.content.attribute("experiments") else {
-        return;
-    };
-    let is_empty = matches!(&experiments.value, Value::List(items) if items.is_empty());
-    if declarer.tool == Tool::Terraform && !is_empty {
-        let text = "released versions of the tool do not support language experiments";
-        declarer.problem(&experiments.at, text);
-    }
-}
-
-fn required_version(block: &Block, declarer: &mut Declarer<'_>) -> Option<RequiredVersion> {
-    let attribute = block.content.attribute("required_version")?;
-    let checked = match constraint(attribute) {
-        Ok(Some(text)) if loose_constraints::form(&text) == Some(Form::NamesPrerelease) => {
-            Err("`required_version` cannot contain a prerelease".to_owned())
-        }
-        checked => checked,
-    };
-    match checked {
-        Ok(constraint) => {
-            let at = attribute.at.clone();
-            constraint.map(|constraint| RequiredVersion { constraint, at })
-        }
-        Err(text) => {
-            declarer.problem(&attribute.at, text);
-            None
-        }
-    }
 }

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use super::loose_constraints;
 use super::problem::{
     CONSTRAINT_NOT_TEXT, FoundProblems, Location, Problem, escaped, not_a_constraint,
 };
-use super::syntax::{Attribute, Block, Value as Constant};
+use super::syntax::{Attribute, Block};
 use crate::address::is_identifier;
 use crate::config::values::{ExpressionText, Given, Scope, Value, ValueProblem};
+use crate::version::ModuleConstraints;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CallSource {
@@ -208,19 +208,10 @@ impl Call {
     }
 }
 
-/// The text of a valid constraint, or `None` for null.
-pub(super) fn constraint(attribute: &Attribute) -> Result<Option<String>, String> {
-    if attribute.value == Constant::Null {
-        return Ok(None);
-    }
-    let text = attribute.value.as_text().ok_or(CONSTRAINT_NOT_TEXT)?;
-    checked_constraint(text).map(Some)
-}
-
 fn checked_constraint(text: String) -> Result<String, String> {
-    match loose_constraints::form(&text) {
-        Some(_) => Ok(text),
-        None => Err(not_a_constraint(&text)),
+    match text.parse::<ModuleConstraints>() {
+        Ok(_) => Ok(text),
+        Err(_) => Err(not_a_constraint(&text)),
     }
 }
 

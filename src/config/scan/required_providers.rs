@@ -3,14 +3,13 @@
 
 use std::collections::BTreeMap;
 
-use super::loose_constraints;
 use super::problem::{
     CONSTRAINT_NOT_TEXT, FoundProblems, Location, Problem, escaped, not_a_constraint,
 };
 use super::syntax::{Attribute, Block, Value};
 use crate::address::{ProviderAddr, ProviderSource, Tool};
 use crate::failure::with_causes;
-use crate::version::{ConstraintsError, VersionConstraints};
+use crate::version::{ConstraintsError, ModuleConstraints, VersionConstraints};
 
 /// Each resource copies and compares the address of its provider. No file system could hold a longer one.
 const LONGEST_SOURCE: usize = 1000;
@@ -84,7 +83,7 @@ fn object_form(
                 | Value::Reference(_)
                 | Value::Dynamic => return Err(CONSTRAINT_NOT_TEXT.to_owned()),
             },
-            "configuration_aliases" => check_aliases(name, value)?,
+            "configuration_aliases" => {}
             _ => {
                 let key = escaped(key);
                 return Err(format!("`{key}` is not an argument of a provider requirement"));
@@ -119,23 +118,6 @@ fn provider_source(name: &str, value: &Value, tool: Tool) -> Result<ProviderSour
     }
 }
 
-/// Each alias has the form `NAME.ALIAS`, or `NAME` for the provider without an alias. In JSON it is
-/// a string.
-fn check_aliases(name: &str, value: &Value) -> Result<(), String> {
-    let is_valid = |alias: &Value| match alias.names().as_deref() {
-        Some([first]) => first == name,
-        Some([first, alias]) => first == name && !alias.is_empty(),
-        Some(_) | None => false,
-    };
-    if let Value::List(aliases) = value
-        && aliases.iter().all(is_valid)
-    {
-        return Ok(());
-    }
-    let name = escaped(name);
-    Err(format!("a configuration alias of `{name}` must have the form `{name}.ALIAS`"))
-}
-
 /// The provider of a local name that is not in `required_providers`.
 pub(super) fn implied(name: &str, tool: Tool) -> Result<ProviderSource, String> {
     ProviderAddr::implied(name, tool).map_err(|_| not_a_provider_name(name))
@@ -160,7 +142,7 @@ pub(super) fn check_name(name: &str, tool: Tool) -> Result<(), String> {
 /// one, so it must be valid in both.
 pub(super) fn provider_constraints(value: &Value) -> Result<VersionConstraints, String> {
     let text = value.as_text().ok_or(CONSTRAINT_NOT_TEXT)?;
-    if loose_constraints::form(&text).is_none() {
+    if text.parse::<ModuleConstraints>().is_err() {
         return Err(not_a_constraint(&text));
     }
     text.parse().map_err(|source: ConstraintsError| {

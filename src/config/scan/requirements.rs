@@ -10,15 +10,6 @@ use super::syntax::{Attribute, Value};
 use crate::address::{ProviderAddr, ProviderSource, Tool};
 use crate::version::VersionConstraints;
 
-/// A `required_version` argument: the versions of the tool that the module accepts. If there are
-/// several, all apply.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct RequiredVersion {
-    /// The constraint as written, with valid syntax.
-    pub constraint: String,
-    pub at: Location,
-}
-
 pub(super) struct Collector<'c> {
     pub(super) tool: Tool,
     pub(super) module: &'c Module,
@@ -75,12 +66,6 @@ impl Collector<'_> {
                 self.places.entry(addr.clone()).or_insert_with(|| at.clone());
             }
             ProviderSource::BuiltIn(address) => {
-                if !constraints.is_empty() {
-                    let text = format!(
-                        "`{address}` is built into the tool and cannot have a version constraint"
-                    );
-                    self.problems.push(Problem::new(at, text));
-                }
                 self.built_in.insert(address.clone());
             }
             // Refused when `source` is read. A local name never implies one.

@@ -13,7 +13,7 @@ use super::file_set::{FileName, FileSet, Syntax};
 use super::module::{Module, StatePlace};
 use super::module_call::{Call, ModuleCall};
 use super::problem::{FoundProblems, Location, Problem, ScanError};
-use super::requirements::{Collector, RequiredVersion};
+use super::requirements::Collector;
 use super::schema::{self, BodySchema};
 use super::source_file::SourceFile;
 use super::syntax::Content;
@@ -56,9 +56,6 @@ pub struct Declarations {
     pub places: BTreeMap<ProviderAddr, Location>,
     /// The required providers that are built into the tool, by full address.
     pub built_in: BTreeSet<String>,
-    /// `required_version` of each `terraform` block. OpenTofu only respects those in its own files,
-    /// so for OpenTofu those in `.tf` files are left out.
-    pub required_versions: Vec<RequiredVersion>,
     /// Where the state is, if a `backend` or `cloud` block says so.
     pub state: Option<StatePlace>,
     /// The configuration files without test files. Empty for a root module without configuration.
@@ -184,7 +181,6 @@ impl Scanner<'_> {
                 requirements,
                 places,
                 built_in,
-                required_versions: module.required_versions,
                 state: module.state,
                 files: read.map(|file| self.directory.join(&file.path)).collect(),
             }),
@@ -240,20 +236,10 @@ impl Scanner<'_> {
             self.problems.push(Problem::new(&source.location(0), text));
             return Content::default();
         }
-        let mut content = match file.syntax {
+        match file.syntax {
             Syntax::Native => native::read(&source, schema, &mut self.problems),
             Syntax::Json => json::read(&source, schema, &mut self.problems),
-        };
-        if self.tool == Tool::Tofu && !file.is_of_tofu() {
-            forget_required_versions(&mut content);
         }
-        content
-    }
-}
-
-fn forget_required_versions(content: &mut Content) {
-    for block in content.blocks.iter_mut().filter(|block| block.kind == "terraform") {
-        block.content.attributes.retain(|attribute| attribute.name != "required_version");
     }
 }
 
@@ -468,13 +454,16 @@ mod tests {
     }
 
     #[test]
-    fn tofu_heeds_required_version_in_its_own_files_only() {
-        let text = "terraform {\n  required_version = \">= 1.6\"\n}\n";
-        let count =
-            |name, tool| scan(&[(name, text)], tool).unwrap().declared.required_versions.len();
-        assert_eq!(count("a.tf", Tool::Terraform), 1);
-        assert_eq!(count("a.tf", Tool::Tofu), 0);
-        assert_eq!(count("a.tofu", Tool::Tofu), 1);
+    fn what_decides_no_package_is_left_to_the_tools() {
+        for text in [
+            "terraform {\n  required_version = \"1.0-beta\"\n  experiments = [a]\n}",
+            "terraform {\n  required_providers {\n    a = { configuration_aliases = [b.x] }\n  }\n}",
+            "provider \"a\" {\n  count = 1\n}\nprovider \"a\" {}",
+            "provider \"terraform\" {\n  version = \"1.0\"\n}",
+            "resource \"a\" \"b\" {}\nresource \"a\" \"b\" {}",
+        ] {
+            assert!(scan(&[("a.tf", text)], Tool::Terraform).is_ok(), "{text}");
+        }
     }
 
     #[test]
@@ -486,11 +475,6 @@ mod tests {
             ("resource \"x_y\" \"z\" {\n  provider = Aws.b\n}", false),
             ("resource \"_y\" \"z\" {}", false),
             ("terraform {\n  required_providers {\n    Aws = \"1.0\"\n  }\n}", true),
-            (
-                "terraform {\n  required_providers {\n    a = { configuration_aliases = [b.x] }\n  }\n}",
-                false,
-            ),
-            ("terraform {\n  required_version = \"1.0-beta\"\n}", false),
             ("module \"m\" {\n  source = \"./a\"\n}\nmodule \"m\" {\n  source = \"./b\"\n}", false),
             ("provider \"a\" \"b\" {}", false),
         ] {

@@ -90,9 +90,6 @@ const REQUIRED_PROVIDERS: BlockSchema =
 
 const DATA: BlockSchema = block("data", 2, body(&["provider"], &[]));
 
-/// Arguments that Terraform reserves for later use. Their presence is an error.
-pub(super) const RESERVED_ARGUMENTS: [&str; 4] = ["count", "for_each", "depends_on", "source"];
-
 const MODULE_ARGUMENTS: [&str; 2] = ["source", "version"];
 
 const VARIABLE_ARGUMENTS: [&str; 4] = ["const", "nullable", "sensitive", "ephemeral"];
@@ -108,7 +105,7 @@ const BLOCKS: &[BlockSchema] = &[
         "terraform",
         0,
         body(
-            &["required_version", "experiments"],
+            &[],
             &[
                 REQUIRED_PROVIDERS,
                 block("backend", 1, body(&["path", "workspace_dir"], &[])),
@@ -116,7 +113,7 @@ const BLOCKS: &[BlockSchema] = &[
             ],
         ),
     ),
-    block("provider", 1, deferred(&["alias", "version"], Names::These(&RESERVED_ARGUMENTS))),
+    block("provider", 1, body(&["alias", "version"], &[])),
     block("resource", 2, body(&["provider"], &[])),
     DATA,
     block("ephemeral", 2, body(&["provider"], &[])),

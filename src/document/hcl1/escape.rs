@@ -59,22 +59,19 @@ fn one_escape(after: &str, escapes: Escapes) -> Result<(char, &str), String> {
         ('u', Escapes::Json) => utf16_escape(rest),
         ('a', Escapes::Go) => plain('\u{7}'),
         ('v', Escapes::Go) => plain('\u{b}'),
-        ('u', Escapes::Go) => coded(rest, 4, 16),
-        ('U', Escapes::Go) => coded(rest, 8, 16),
-        ('x', Escapes::Go) => coded(rest, 2, 16),
-        ('0'..='7', Escapes::Go) => coded(after, 3, 8),
+        ('u', Escapes::Go) => coded(rest, 4),
+        ('U', Escapes::Go) => coded(rest, 8),
         // The tools refuse `\/` although it is valid JSON (facts/login 4.3).
         _ => unknown(),
     }
 }
 
-/// A code of exactly `digits` digits. In Go, a code above 0x7F in `\x` or octal form is a raw byte.
-/// Here it is read as a code point, because the tools' files have no use for partial characters.
-fn coded(text: &str, digits: usize, radix: u32) -> Result<(char, &str), String> {
+/// A code point of exactly `digits` hexadecimal digits.
+fn coded(text: &str, digits: usize) -> Result<(char, &str), String> {
     let code = text
         .get(..digits)
-        .filter(|code| code.chars().all(|digit| digit.is_digit(radix)))
-        .and_then(|code| u32::from_str_radix(code, radix).ok())
+        .filter(|code| code.chars().all(|digit| digit.is_ascii_hexdigit()))
+        .and_then(|code| u32::from_str_radix(code, 16).ok())
         .and_then(char::from_u32);
     match code {
         Some(character) => Ok((character, &text[digits..])),
@@ -108,14 +105,14 @@ mod tests {
     #[test]
     fn go_escapes() {
         for (raw, expected) in [
-            (r#"a\"b\\c\u0041\x41\101"#, Some("a\"b\\cAAA")),
+            (r#"a\"b\\c\u0041"#, Some("a\"b\\cA")),
             (r"\U0001F600\t", Some("\u{1F600}\t")),
             (r"${a\nb}\n", Some("${a\\nb}\n")),
             (r"$HOME", Some("$HOME")),
             (r"\q", None),
-            (r"\x4", None),
+            (r"\x41", None),
             (r"\uD800", None),
-            (r"\8", None),
+            (r"\101", None),
             ("\\", None),
         ] {
             assert_eq!(unescape(raw, Escapes::Go).ok().as_deref(), expected, "{raw}");

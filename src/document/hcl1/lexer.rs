@@ -1,7 +1,6 @@
 //! The tokens of HCL 1 and its JSON syntax.
 
 use super::escape::{Escapes, unescape};
-use super::heredoc;
 use super::syntax_error::SyntaxError;
 use super::tree::Position;
 
@@ -72,7 +71,6 @@ impl<'t> Lexer<'t> {
         };
         let token = match first {
             '"' => self.quoted()?,
-            '<' if self.flavour == Flavour::Native => self.heredoc()?,
             '=' if self.flavour == Flavour::Native => self.single(Token::Assign),
             ':' if self.flavour == Flavour::Json => self.single(Token::Colon),
             ',' => self.single(Token::Comma),
@@ -196,22 +194,13 @@ impl<'t> Lexer<'t> {
             .map(Token::Text)
             .map_err(|message| SyntaxError::new(start, message))
     }
-
-    fn heredoc(&mut self) -> Result<Token, SyntaxError> {
-        match heredoc::read(self.rest) {
-            Ok((length, text)) => {
-                self.take(length);
-                Ok(Token::Text(text))
-            }
-            Err(message) => Err(SyntaxError::new(self.position, message)),
-        }
-    }
 }
 
 fn unexpected(found: char) -> String {
     match found {
         '\u{feff}' => "a byte order mark is not allowed".to_owned(),
         '\'' => "strings must be in double quotes".to_owned(),
+        '<' => "heredocs are not supported; write the string in double quotes".to_owned(),
         control if control.is_control() => {
             format!("the control character U+{:04X} is not allowed", u32::from(control))
         }
@@ -247,11 +236,6 @@ fn quoted_length(text: &str, flavour: Flavour) -> Option<usize> {
 
 fn is_number(text: &str, flavour: Flavour) -> bool {
     let unsigned = text.strip_prefix('-').unwrap_or(text);
-    if let Some(hex) = unsigned.strip_prefix("0x").or_else(|| unsigned.strip_prefix("0X")) {
-        return flavour == Flavour::Native
-            && !hex.is_empty()
-            && hex.bytes().all(|byte| byte.is_ascii_hexdigit());
-    }
     if flavour == Flavour::Json {
         // JSON integers must fit into 64 bits. Otherwise the tools refuse the whole file
         // (facts/login 4.3).
@@ -285,7 +269,7 @@ mod tests {
         let text = |text: &str| Token::Text(text.to_owned());
         for (given, expected) in [
             ("a-b.c é", vec![word("a-b.c"), word("é")]),
-            ("1 -2.5 1e-3 0x1F .5", ["1", "-2.5", "1e-3", "0x1F", ".5"].map(number).to_vec()),
+            ("1 -2.5 1e-3 .5", ["1", "-2.5", "1e-3", ".5"].map(number).to_vec()),
             ("\"${\"a\"}\" true", vec![text("${\"a\"}"), Token::Bool(true)]),
             ("# c\n// d\n/* e\n */ {}", vec![Token::OpenBrace, Token::CloseBrace]),
         ] {
@@ -301,7 +285,8 @@ mod tests {
             ("é \0", 1, 3),
             ("\"abc\n\"", 1, 1),
             ("/* x", 1, 1),
-            ("1x", 1, 1),
+            ("0x1F", 1, 1),
+            ("a <<EOT\nb\nEOT\n", 1, 3),
             ("\"a\\qb\"", 1, 1),
         ] {
             let error = tokens(given, Flavour::Native).unwrap_err();
