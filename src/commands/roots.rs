@@ -104,9 +104,9 @@ pub(super) fn networks(
 /// Why root modules are searched for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Purpose {
-    /// To check them: a skipped directory is an error.
+    /// To check them: an unreadable directory is an error.
     Check,
-    /// To work on them: a skipped directory is a warning.
+    /// To work on them: an unreadable directory is a warning.
     Work,
 }
 
@@ -125,15 +125,15 @@ pub(super) async fn below(
         context.usual_tool,
         context.environment,
         &context.excluded,
-        context.cache_dirs(),
     )
     .await?;
     for pattern in &found.unmatched {
         context.printer.note(&format!("note: `--exclude {pattern}` matches no directory"));
     }
-    if purpose == Purpose::Check {
-        return Ok(found.complete().map_err(OpError::from)?);
-    }
+    let found = match purpose {
+        Purpose::Check => found.complete().map_err(OpError::from)?,
+        Purpose::Work => found,
+    };
     for skipped in &found.skipped {
         let text = format!("skipping root modules: {skipped}");
         context.printer.warning(&text);

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 
 use crate::address::{CallKey, CallKeyError, ModuleSourceError, Tool};
 use crate::config::ScanError;
-use crate::config::scan::LINKS;
+use crate::config::scan::VALIDATE;
 use crate::config::values::ValueProblem;
-use crate::disk::{BoundaryError, SafePathError};
+use crate::disk::SafePathError;
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::version::ModuleConstraintsError;
 
@@ -59,14 +59,11 @@ pub enum ModuleProblem {
     OutsidePackage { dir: PathBuf },
     #[error("it is in a directory `.git` of its package, which no hash covers")]
     InGit,
-    /// A link in the user's repository leads out of it.
-    #[error("the link `{}` is not followed", dir.display())]
-    Link {
-        /// The directory in the call's source.
-        dir: PathBuf,
-        source: BoundaryError,
-    },
-    /// `install` could replace the files after they were read.
+    /// The source is not quoted (promise 5).
+    #[error("its source is invalid, and in a linked file outside the repository")]
+    InvalidOutside,
+    /// `install` could replace the files after they were read, and the new ones could call any module
+    /// (promise 4).
     #[error("`{}` is part of an installed package", dir.display())]
     Installed { dir: PathBuf },
     /// Deeper than any real configuration.
@@ -121,7 +118,7 @@ impl Failure for ModuleProblem {
             Self::Key(_) | Self::Name(_) | Self::SameKey(_) => {
                 ExitCode::Local.hint("rename the module call")
             }
-            Self::Link { .. } => ExitCode::Local.hint(LINKS),
+            Self::InvalidOutside => ExitCode::Local.hint(VALIDATE),
             Self::Installed { .. } => {
                 ExitCode::Local.hint("use the source of that package, followed by `//DIRECTORY`")
             }

@@ -18,8 +18,8 @@
 //! - *A call with the whole disk as its package, `/.//DIR`, whose module can then read every file*:
 //!   modules on the user's disk can only read files in the repository.
 //! - *A link that leaves a package on the disk*, and so leads elsewhere in the tools' copy: refused.
-//! - *A link in the user's repository that leads out of it*: refused. As in the tools, the source
-//!   itself may be a path that leads out.
+//! - *A link in the user's repository that leads out of it*: followed, but the values in the files
+//!   there are unknown (promise 5).
 //! - *Calls whose packages would replace each other or other files*: only a [`CallKey`] gets a
 //!   directory, and each directory belongs to one call.
 //! - *Hostile configuration*: read by [`scan`](crate::config::scan), which has its own limits.
@@ -120,6 +120,8 @@ struct Ready {
     /// The package that it was downloaded with. Nothing in it may lead out of the package.
     package: Option<Boundary>,
     dir: String,
+    /// See [`Ancestor::is_outside`].
+    is_outside: bool,
     /// The source and constraint as written, or `None` for a local module.
     call: Option<String>,
     place: CallPlace,
@@ -205,7 +207,7 @@ impl ModuleWalk {
         version: Option<ModuleVersion>,
     ) {
         let package = package.map(|package| Boundary::of_package(&self.root_dir.join(package)));
-        let package = package.or_else(|| self.repository.clone());
+        let package = package.or_else(|| self.repository.clone().map(Boundary::confined));
         let Some(Waiting { call, arguments, above }) = self.waiting.remove(key) else {
             return;
         };
@@ -216,6 +218,7 @@ impl ModuleWalk {
             version,
             package,
             dir: dir.into(),
+            is_outside: false,
             place: call.place,
             arguments,
             above,
@@ -333,6 +336,9 @@ impl ModuleWalk {
     /// The boundary for reading a module: its package, or the repository if the module is on the
     /// user's disk, where any directory can be declared a package.
     fn boundary(&self, ready: &Ready, above: &Ancestor) -> Option<Boundary> {
+        if above.is_outside {
+            return self.repository.clone();
+        }
         if above.is_own {
             return Some(self.own_boundary(&ready.dir)?.in_package_of(ready.package.as_ref()));
         }
@@ -353,7 +359,7 @@ impl ModuleWalk {
         let repository = self.repository.as_ref()?;
         let dir = self.root_dir.join(dir);
         let is_inside = !matches!(repository.resolve(&dir), Err(BoundaryError::Outside { .. }));
-        let elsewhere = || Boundary::of(&dir).like(repository.clone());
+        let elsewhere = || Boundary::of_checkout(&dir).like(repository.clone());
         Some(if is_inside { repository.clone() } else { elsewhere() })
     }
 
@@ -418,13 +424,14 @@ impl ModuleWalk {
     ) -> Result<(), ModuleProblem> {
         let (source, constraints) = parse_call(call, self.tool)?;
         if let ModuleSource::Local(path) = &source {
-            let dir = self.local_dir(above, path)?;
+            let joined = clean_path(&format!("{}/{path}", above.dir));
             self.ready.push(Ready {
                 key: key.clone(),
                 source: Some(source),
                 version: None,
                 package: above.package.clone(),
-                dir,
+                dir: self.local_dir(above, &joined)?,
+                is_outside: above.is_outside || self.is_linked_outside(above, &joined),
                 call: None,
                 place: place.clone(),
                 arguments: call.arguments.clone(),
@@ -447,12 +454,10 @@ impl ModuleWalk {
     }
 
     /// The directory of a local module with links resolved, as the tools record it.
-    fn local_dir(&self, caller: &Ancestor, path: &str) -> Result<String, ModuleProblem> {
-        let joined = clean_path(&format!("{}/{path}", caller.dir));
-        let dir = self.root_dir.join(&joined);
+    fn local_dir(&self, caller: &Ancestor, joined: &str) -> Result<String, ModuleProblem> {
+        let dir = self.root_dir.join(joined);
         let real = disk::real_path(&dir).ok().filter(|it| it.is_dir());
-        let resolved = real.and_then(|_| disk::resolve_links(&self.root_dir, &joined).ok());
-        let Some(resolved) = resolved else {
+        let (Some(real), Ok(resolved)) = (real, disk::resolve_links(&self.root_dir, joined)) else {
             return Err(ModuleProblem::NoDirectory { dir });
         };
         if let Some(package) = &caller.package {
@@ -462,15 +467,18 @@ impl ModuleWalk {
                 Err(_) => Err(ModuleProblem::OutsidePackage { dir }),
             };
         }
-        let repository = self.repository.as_ref();
-        let repository = repository.filter(|it| it.names(&self.root_dir, &joined));
-        match repository.map(|it| it.resolve(&dir)) {
-            Some(Err(source)) => Err(ModuleProblem::Link { dir, source }),
-            Some(Ok(real)) if repository.is_some_and(|it| it.is_replaceable(&real)) => {
-                Err(ModuleProblem::Installed { dir })
-            }
-            Some(Ok(_)) | None => Ok(resolved),
+        if self.repository.as_ref().is_some_and(|it| it.is_replaceable(&real)) {
+            return Err(ModuleProblem::Installed { dir });
         }
+        Ok(resolved)
+    }
+
+    /// Whether the path of a local module is in the repository, but a link leads out of it.
+    fn is_linked_outside(&self, caller: &Ancestor, joined: &str) -> bool {
+        let repository = self.repository.as_ref().filter(|_| caller.package.is_none());
+        repository.is_some_and(|it| {
+            it.names(&self.root_dir, joined) && it.resolve(&self.root_dir.join(joined)).is_err()
+        })
     }
 }
 
@@ -511,13 +519,14 @@ fn parse_call(
             return Err(ModuleProblem::Value { problem, tool });
         }
     };
-    match &call.version {
-        Some(version) => Ok((
-            ModuleSource::parse_versioned(text, tool)?,
-            Some(version.parse::<ModuleConstraints>()?),
-        )),
-        None => Ok((ModuleSource::parse(text, tool)?, None)),
-    }
+    let source = match call.version {
+        Some(_) => ModuleSource::parse_versioned(text, tool),
+        None => ModuleSource::parse(text, tool),
+    };
+    let invalid = |error| {
+        if call.is_outside { ModuleProblem::InvalidOutside } else { ModuleProblem::Source(error) }
+    };
+    Ok((source.map_err(invalid)?, call.version.as_deref().map(str::parse).transpose()?))
 }
 
 #[cfg(test)]

@@ -2,10 +2,10 @@
 //!
 //! Unless the user names it, it comes from a repository that may be untrusted. Known attacks, and
 //! the answer to each:
-//! - *A link to a file of this machine*, so that messages quote it: refused if it leads out of the
-//!   repository.
+//! - *A link to a file of this machine*, so that messages quote it: problems of a file outside the
+//!   repository are not shown.
 //! - *A file in a directory that all users share*, such as `/tmp`: only the directory itself and
-//!   the user's own repository around it are searched.
+//!   the repository around it are searched.
 //! - *Thousands of rules or patterns*, each of which takes memory, and time for every version: the size
 //!   of the file is limited.
 //! - *A `tool` that makes other rules apply*: it counts like any sign of a tool in the repository
@@ -13,8 +13,8 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::config::checkout::own_repository;
-use crate::disk::{self, Boundary, BoundaryError, DiskError};
+use crate::config::checkout::repository;
+use crate::disk::{self, Boundary, BoundaryError, DiskError, LinkedFile};
 use crate::document::{HclFileError, PROJECT_FILE_NAME, ProjectFile};
 use crate::failure::{Advice, ExitCode, Failure};
 
@@ -29,6 +29,8 @@ pub enum ProjectFileError {
         #[source]
         source: BoundaryError,
     },
+    #[error("the project file `{}` is invalid", path.display())]
+    InvalidOutside { path: PathBuf, source: BoundaryError },
     /// The user named the file.
     #[error(transparent)]
     Disk(#[from] DiskError),
@@ -51,7 +53,7 @@ impl FoundProjectFile {
     /// Reads the file that the user named.
     pub fn named(path: PathBuf, home: Option<&Path>) -> Result<Self, ProjectFileError> {
         let mut links = path.ancestors().filter(|it| it.is_symlink());
-        if let Some(top) = links.find_map(|link| own_repository(link.parent()?, home)) {
+        if let Some(top) = links.find_map(|link| repository(link.parent()?, home)) {
             return Self::in_repository(path, &top);
         }
         let bytes = disk::read_capped(&path, MOST_BYTES)?;
@@ -62,7 +64,7 @@ impl FoundProjectFile {
     /// repository, only `dir` counts. `home` is the user's home directory.
     pub fn around(dir: &Path, home: Option<&Path>) -> Result<Option<Self>, ProjectFileError> {
         let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
-        let top = own_repository(&dir, home).unwrap_or_else(|| dir.clone());
+        let top = repository(&dir, home).unwrap_or_else(|| dir.clone());
         let above = dir.ancestors().take_while(|dir| dir.starts_with(&top));
         let mut files = above.map(|dir| dir.join(PROJECT_FILE_NAME));
         let Some(path) = files.find(|file| file.symlink_metadata().is_ok()) else {
@@ -72,9 +74,13 @@ impl FoundProjectFile {
     }
 
     fn in_repository(path: PathBuf, top: &Path) -> Result<Self, ProjectFileError> {
-        match Boundary::of(top).read_capped(&path, MOST_BYTES) {
-            Ok(bytes) => Self::parse(path, &bytes),
-            Err(source) => Err(ProjectFileError::Unreadable { path, source }),
+        let unreadable = |source| ProjectFileError::Unreadable { path: path.clone(), source };
+        let file = Boundary::of_checkout(top).read_linked(&path, MOST_BYTES);
+        let LinkedFile { bytes, outside } = file.map_err(unreadable)?;
+        match (Self::parse(path.clone(), &bytes), outside) {
+            // The problems would quote the file (promise 5).
+            (Err(_), Some(source)) => Err(ProjectFileError::InvalidOutside { path, source }),
+            (parsed, _) => parsed,
         }
     }
 
@@ -91,6 +97,8 @@ impl Failure for ProjectFileError {
     fn advice(&self) -> Advice {
         match self {
             Self::Unreadable { .. } => ExitCode::Local.into(),
+            Self::InvalidOutside { .. } => ExitCode::Usage
+                .hint("to see its problems, pass the target of the link with `--config FILE`"),
             Self::Disk(source) => source.advice(),
             Self::Invalid { source, .. } => ExitCode::Usage.hints(source.hints()),
         }
@@ -149,13 +157,15 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn a_link_that_leads_out_of_the_repository_is_refused() {
+    fn a_file_outside_the_repository_is_read_but_not_quoted() {
         let root = tempfile::tempdir().unwrap();
         let repository = root.path().join("repository");
         fs::create_dir_all(repository.join(".git")).unwrap();
         fs::write(root.path().join("secret"), "password = 1\n").unwrap();
         std::os::unix::fs::symlink("../secret", repository.join("provender.hcl")).unwrap();
         let error = FoundProjectFile::around(&repository, None).unwrap_err();
-        assert!(matches!(error, ProjectFileError::Unreadable { .. }), "{error:?}");
+        assert!(matches!(error, ProjectFileError::InvalidOutside { .. }), "{error:?}");
+        fs::write(root.path().join("secret"), "tool = \"tofu\"\n").unwrap();
+        assert!(FoundProjectFile::around(&repository, None).unwrap().is_some());
     }
 }

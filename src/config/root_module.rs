@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
 use crate::address::{Platform, Tool};
-use crate::config::checkout::{own_repository, repository};
+use crate::config::checkout::repository;
 use crate::config::clean_dir::clean_dir;
 use crate::config::static_files::{add_values_of_files, add_values_of_named_file};
 use crate::config::values::{Files, Given, Inputs, Withheld};
@@ -71,9 +71,9 @@ impl RootModule {
             Some((name.to_owned(), value.to_owned()))
         });
         let home = home_dir(environment);
-        let found = own_repository(&dir, home.as_deref());
+        let found = repository(&dir, home.as_deref());
         let data_dir = data_dir_of(&dir, repository(&dir, None).as_deref(), environment);
-        let repository = Boundary::of(found.as_deref().unwrap_or(&dir));
+        let repository = Boundary::of_checkout(found.as_deref().unwrap_or(&dir));
         let repository = repository.without(closed_data_dirs(&dir, &data_dir, environment));
         let root = Self {
             repository,
@@ -136,7 +136,7 @@ impl RootModule {
     #[must_use]
     pub fn below(mut self, top: &Path, home: Option<&Path>) -> Self {
         if !self.is_in_repository {
-            let above = Boundary::of(top);
+            let above = Boundary::of_checkout(top);
             let has_home = home.is_some_and(|home| above.resolve(home).is_ok());
             if !has_home && top.parent().is_some() && above.resolve(&self.dir).is_ok() {
                 self.repository = above.like(self.repository);

@@ -21,7 +21,7 @@ use std::{fs, io};
 use crate::address::{DirPattern, Tool};
 use crate::config::scan::LocalCalls;
 use crate::config::{ChosenBy, RootModulesError, SkippedDirectory, ToolChoice};
-use crate::disk::{DiskError, Way};
+use crate::disk::{self, DiskError};
 use crate::document::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 
 mod call_graph;
@@ -43,8 +43,6 @@ pub struct RootModuleSearch {
     pub tool: ToolChoice,
     /// The data directory: one for all root modules, or relative to each. It is not searched.
     pub data_dir: PathBuf,
-    /// Other directories in which `install` puts packages.
-    pub caches: Vec<PathBuf>,
     /// Directories that are not searched.
     pub excluded: Vec<DirPattern>,
 }
@@ -61,14 +59,12 @@ pub struct FoundRootModules {
 }
 
 impl FoundRootModules {
-    /// The root modules, or an error if any directory was skipped. For checks, which must cover
-    /// everything.
-    pub fn complete(self) -> Result<Vec<FoundRootModule>, RootModulesError> {
-        if self.skipped.is_empty() {
-            return Ok(self.roots);
-        }
-        let skipped = self.skipped;
-        Err(RootModulesError::Skipped { skipped })
+    /// Fails if a directory cannot be read. For checks, which must cover everything.
+    pub fn complete(mut self) -> Result<Self, RootModulesError> {
+        let is_unreadable =
+            |it: &mut SkippedDirectory| matches!(it, SkippedDirectory::Unreadable(_));
+        let skipped: Vec<_> = self.skipped.extract_if(.., is_unreadable).collect();
+        if skipped.is_empty() { Ok(self) } else { Err(RootModulesError::Skipped { skipped }) }
     }
 }
 
@@ -215,15 +211,8 @@ impl<'s> Walk<'s> {
                 link: place.link.clone(),
             };
             self.to_visit.extend(names.dirs.iter().map(below));
-            for name in &names.links {
-                match linked(&dir, place.relative.join(name), self.search) {
-                    Ok(found) => self.links.extend(found),
-                    Err(error) => {
-                        self.skipped.push(SkippedDirectory::Unreadable(error));
-                        break;
-                    }
-                }
-            }
+            let linked = |name| linked(&dir.join(name), place.relative.join(name));
+            self.links.extend(names.links.iter().filter_map(linked));
         }
         if names.has_lock_file || names.may_be_configuration {
             self.consider(place, dir, names.has_lock_file);
@@ -320,28 +309,11 @@ fn choose_tools(roots: &mut [FoundRootModule]) {
     }
 }
 
-/// The directory behind a link in `dir`, or `None` if the link is broken.
-fn linked(
-    dir: &Path,
-    relative: PathBuf,
-    search: &RootModuleSearch,
-) -> Result<Option<Place>, DiskError> {
-    let link = dir.join(relative.file_name().unwrap_or_default());
-    let Way { target: real, turns, .. } = Way::of(&link).map_err(DiskError::on("read", &link))?;
-    let data_dir = Path::new(search.data_dir.file_name().unwrap_or_default());
-    let mut replaced = vec![data_dir.join("modules"), data_dir.join("providers")];
-    replaced.extend(search.caches.iter().flat_map(|dir| Way::of(dir)).map(|way| way.target));
-    let is_replaced = |dir: &Path| replaced.iter().any(|it| dir.ends_with(it));
-    if turns.iter().chain([&real]).flat_map(|it| it.ancestors()).any(is_replaced) {
-        let error =
-            io::Error::other("it leads into an installed package, which `install` may replace");
-        return Err(DiskError::on("follow", &link)(error));
-    }
-    if !real.is_dir() {
-        return Ok(None);
-    }
+/// The directory behind `link`, if it leads to one.
+fn linked(link: &Path, relative: PathBuf) -> Option<Place> {
+    let real = disk::real_path(link).ok().filter(|real| real.is_dir())?;
     let link = Link { relative: relative.clone(), target: real.clone() };
-    Ok(Some(Place { relative, real, link: Some(link) }))
+    Some(Place { relative, real, link: Some(link) })
 }
 
 /// The relevant names in a directory.

@@ -10,8 +10,8 @@ use crate::failure::{Advice, ExitCode, Failure};
 pub enum SkippedDirectory {
     #[error("{}: {}", .0, .0.source)]
     Unreadable(DiskError),
-    /// Configuration that is only reachable through a link.
-    #[error("the link `{link}` to configuration in `{}` is not followed", target.display())]
+    /// Configuration that is only reachable through a link. Nothing is written there (promise 2).
+    #[error("the link `{link}` to configuration in `{}` is not followed; if that is a root module, use `--chdir {link}`", target.display())]
     Linked {
         /// The link's path below the top.
         link: String,
@@ -51,11 +51,8 @@ impl Failure for RootModulesError {
             Self::TooMany { .. } | Self::TooDeep { .. } => ExitCode::Local
                 .hint("choose a directory closer to the root modules with `--chdir DIR`"),
             Self::Unreadable(source) => source.advice(),
-            Self::Skipped { skipped } => {
-                let is_linked =
-                    |it: &SkippedDirectory| matches!(it, SkippedDirectory::Linked { .. });
-                let hint = "replace the link with the directory";
-                ExitCode::Local.hints(skipped.iter().any(is_linked).then_some(hint).into_iter().chain(["if it has no configuration of yours, skip it with `--exclude GLOB`"]))
+            Self::Skipped { .. } => {
+                ExitCode::Local.hint("if it has no configuration of yours, skip it with `--exclude GLOB`")
             }
         }
     }

@@ -10,7 +10,7 @@
 //!   parsing them.
 //! - *Members whose names differ in case*, which the tools accept: matched by the same rules
 //!   ([`Node`]).
-//! - *A link to another file on this machine*, to have it quoted: refused.
+//! - *A link to another file on this machine*, to have it quoted: that state is not read.
 //! - *A data directory whose saved backend names another state*, which the tools may prefer to
 //!   the configuration: that state is read, too.
 //! - *An enormous number of resources*: read one by one.
@@ -26,7 +26,7 @@ use crate::address::{ProviderAddr, ProviderSource, Tool, clean_path};
 use crate::config::root_module::DEFAULT_WORKSPACE;
 use crate::config::scan::StatePlace;
 use crate::config::{Environment, RootModule, environment};
-use crate::disk::{self, Boundary, BoundaryError, DiskError, RootedPath, Way};
+use crate::disk::{self, Boundary, BoundaryError, DiskError, RootedPath};
 use crate::document::{JsonError, Node};
 use crate::failure::{Advice, ExitCode, Failure};
 
@@ -216,12 +216,11 @@ fn has_workspace(dir: &Path, name: &String) -> bool {
         && dir.join(name).symlink_metadata().is_ok_and(|it| it.is_dir())
 }
 
-/// A path from outside can lead back in, and one through `/proc` may do so for the tools.
+/// The file at `path`, unless it is outside the repository (promise 5).
 fn in_repository(root: &RootModule, path: &str) -> Option<PathBuf> {
     let file = root.dir.join(path);
-    let leads_in =
-        || Way::of(&file).map_or(true, |way| way.target.starts_with(root.repository.dir()));
-    (root.repository.names(&root.dir, path) || leads_in()).then_some(file)
+    let is_outside = matches!(root.repository.resolve(&file), Err(BoundaryError::Outside { .. }));
+    (!is_outside).then_some(file)
 }
 
 /// Where the local state is according to the backend that `init` has saved in `data_dir`.

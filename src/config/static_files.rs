@@ -4,8 +4,7 @@
 //! The values are only used to evaluate the sources of module calls, and sources are sent to
 //! servers. The repository may be untrusted. Known attack, and the answer:
 //! - *A link in place of a variables file*, to send a file of this machine to a server, e.g. one
-//!   with tokens or a state: only variables files in the repository are read, and those that the
-//!   user specifies.
+//!   with tokens or a state: the variables that such a file sets are unknown (promise 5).
 //!
 //! A file that is not read could set any variable. All values are therefore treated as unknown,
 //! except those that later files set.
@@ -14,43 +13,43 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::Path;
 
-use crate::address::clean_path;
-use crate::config::values::{Given, Inputs, Withheld, values_of_file};
-use crate::disk::{self, Boundary};
+use crate::config::values::{Given, Inputs, Withheld, is_state, values_of_file};
+use crate::disk::{self, Boundary, LinkedFile, Way};
 use crate::document::{MAX_HCL_BYTES, hcl};
 
 /// Adds the values of the files in `dir` to `inputs`. As in the tools, later files take precedence.
 pub(super) fn add_values_of_files(dir: &Path, repository: &Boundary, inputs: &mut Inputs) {
     for name in names(dir) {
-        let file = dir.join(&name);
-        add(&file, found_in(&file, repository), inputs);
+        add_values_in_repository(&dir.join(name), repository, inputs);
     }
 }
 
-/// Adds the values of a file that the user specified. If it is in the repository, somebody else may have
-/// written it, or replaced it with a link.
+/// Adds the values of a file that the user specified. It may be anywhere, unless a link in the
+/// repository decides where that is.
 pub(super) fn add_values_of_named_file(file: &Path, repository: &Boundary, inputs: &mut Inputs) {
-    let inside =
-        file.ancestors().skip(1).filter_map(|dir| Some((dir, repository.resolve(dir).ok()?)));
-    let bytes = match inside.last() {
-        Some((dir, real)) if !is_behind_link(file, dir, &real) => {
-            repository.read_capped(file, MAX_HCL_BYTES).map_err(|error| error.to_string())
+    let is_linked = |way: Way| way.links.iter().any(|link| link.starts_with(repository.dir()));
+    if Way::of(file).map_or(true, is_linked) {
+        return add_values_in_repository(file, repository, inputs);
+    }
+    let bytes = disk::read_capped(file, MAX_HCL_BYTES).map_err(|error| error.source.to_string());
+    add(file, bytes.and_then(|bytes| values(file, bytes)), inputs);
+}
+
+fn add_values_in_repository(file: &Path, repository: &Boundary, inputs: &mut Inputs) {
+    let read = repository.read_linked(file, MAX_HCL_BYTES).map_err(|error| error.to_string());
+    let found = read.and_then(|LinkedFile { bytes, outside }| {
+        let is_secret = outside.is_some() || (file.is_symlink() && is_state(&bytes));
+        let mut values = values(file, bytes)?;
+        for value in values.values_mut().filter(|_| is_secret) {
+            *value = Given::withheld(Withheld::Outside { file: file.to_owned() });
         }
-        Some(_) => found_in(file, repository),
-        None => disk::read_capped(file, MAX_HCL_BYTES).map_err(|error| error.source.to_string()),
-    };
-    add(file, bytes, inputs);
+        Ok(values)
+    });
+    add(file, found, inputs);
 }
 
-/// Whether a link leads to `file` from `dir`, whose real path is `real`.
-fn is_behind_link(file: &Path, dir: &Path, real: &Path) -> bool {
-    let below = file.strip_prefix(dir).unwrap_or(file);
-    let named = clean_path(&below.to_string_lossy());
-    file.canonicalize().is_ok_and(|target| target != real.join(named))
-}
-
-fn add(file: &Path, content: Result<Vec<u8>, String>, inputs: &mut Inputs) {
-    match content.and_then(|bytes| values(file, bytes)) {
+fn add(file: &Path, values: Result<BTreeMap<String, Given>, String>, inputs: &mut Inputs) {
+    match values {
         Ok(values) => inputs.variables.extend(values),
         Err(reason) => inputs.forget(Withheld::File { file: file.to_owned(), reason }),
     }
@@ -69,22 +68,7 @@ fn names(dir: &Path) -> Vec<OsString> {
 }
 
 fn is_auto(name: &str) -> bool {
-    has_suffix(name, ".auto.tfvars")
-}
-
-/// Whether a name ends with `suffix`, optionally followed by `.json`.
-fn has_suffix(name: &str, suffix: &str) -> bool {
-    let name = name.strip_suffix(".json").unwrap_or(name);
-    name.strip_suffix(suffix).is_some()
-}
-
-fn found_in(file: &Path, repository: &Boundary) -> Result<Vec<u8>, String> {
-    let target = repository.resolve(file).map_err(|error| error.to_string())?;
-    if !has_suffix(&target.to_string_lossy(), ".tfvars") {
-        return Err(format!("it is a link to `{}`", target.display()));
-    }
-    let bytes = repository.read_capped(&target, MAX_HCL_BYTES);
-    bytes.map_err(|error| error.to_string())
+    name.strip_suffix(".json").unwrap_or(name).ends_with(".auto.tfvars")
 }
 
 /// The values in a file, or the reason why it is invalid.
@@ -106,7 +90,7 @@ mod tests {
 
     fn inputs(dir: &Path) -> Inputs {
         let mut inputs = Inputs::of_root();
-        add_values_of_files(dir, &Boundary::of(dir), &mut inputs);
+        add_values_of_files(dir, &Boundary::of_checkout(dir), &mut inputs);
         inputs
     }
 
@@ -126,7 +110,7 @@ mod tests {
         assert_eq!(inputs.variables["b"], Given::Value(Ok("3".into())));
         assert!(matches!(inputs.variables["c"], Given::Value(Err(_))));
         assert_eq!(inputs.unread, None);
-        let repository = Boundary::of(dir.path());
+        let repository = Boundary::of_checkout(dir.path());
         add_values_of_named_file(&dir.path().join("other.tfvars"), &repository, &mut inputs);
         assert_eq!(inputs.variables["a"], Given::Value(Ok("9".into())));
     }
@@ -141,7 +125,7 @@ mod tests {
         for (file, text) in [
             ("tokens.json", "{\"a\": \"secret\"}"),
             ("repository/ci.json", "{\"a\": \"1\"}"),
-            ("repository/real/terraform.json", "{\"a\": \"state\"}"),
+            ("repository/real/terraform.json", "{\"a\": \"state\", \"terraform_version\": \"1\"}"),
         ] {
             std::fs::create_dir_all(dir.path().join(file).parent().unwrap()).unwrap();
             std::fs::write(dir.path().join(file), text).unwrap();
@@ -151,19 +135,15 @@ mod tests {
         symlink("real/terraform.json", repository.join("near.json")).unwrap();
         let read = |name: &str| {
             let mut inputs = Inputs::of_root();
-            let within = Boundary::of(&repository);
+            let within = Boundary::of_checkout(&repository);
             add_values_of_named_file(&repository.join(name), &within, &mut inputs);
             inputs.variables.get("a").cloned()
         };
         assert_eq!(read("ci.json"), Some(Given::Value(Ok("1".into()))));
         for name in ["link.json", "up/tokens.json", "near.json"] {
-            assert_eq!(read(name), None, "{name}");
+            assert!(matches!(read(name), Some(Given::Value(Err(_)))), "{name}");
         }
-        // A file elsewhere is the user's own.
-        let mut inputs = Inputs::of_root();
-        let own = dir.path().join("tokens.json");
-        add_values_of_named_file(&own, &Boundary::of(&repository), &mut inputs);
-        assert_eq!(inputs.variables["a"], Given::Value(Ok("secret".into())));
+        assert_eq!(read("../tokens.json"), Some(Given::Value(Ok("secret".into()))));
     }
 
     #[test]
@@ -194,16 +174,16 @@ mod tests {
             std::fs::write(dir.path().join(name), text).unwrap();
         }
         let link = root.join("terraform.tfvars.json");
-        for (target, expected) in [
-            ("../tokens.tfvars.json", Some("tokens.tfvars.json`, outside")),
-            ("terraform.tfstate", Some("which may contain secrets")),
-            ("other.tfvars.json", None),
+        for (target, is_known) in [
+            ("../tokens.tfvars.json", false),
+            ("terraform.tfstate", false),
+            ("other.tfvars.json", true),
         ] {
             std::os::unix::fs::symlink(target, &link).unwrap();
             let inputs = inputs(&root);
-            assert_eq!(inputs.variables.is_empty(), expected.is_some());
-            let reason = inputs.unread.map(|it| it.to_string()).unwrap_or_default();
-            assert!(reason.contains(expected.unwrap_or_default()), "{reason}");
+            let value = &inputs.variables["token"];
+            assert_eq!(matches!(value, Given::Value(Ok(_))), is_known, "{target}");
+            assert_eq!(inputs.unread, None);
             std::fs::remove_file(&link).unwrap();
         }
     }

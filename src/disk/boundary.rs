@@ -7,8 +7,8 @@ use crate::disk::Way;
 use crate::disk::read::read;
 use crate::disk::system::resolved;
 
-/// A directory that reads never leave, wherever the links in it point: a downloaded package or the
-/// user's repository.
+/// A downloaded package or the user's repository: the directory whose files may enter requests and
+/// messages (promise 5).
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Boundary {
     /// With all links resolved.
@@ -18,6 +18,16 @@ pub struct Boundary {
     closed: Vec<PathBuf>,
     /// The package of a module, with all links resolved. The tools may use a copy of it in another place.
     package: Option<PathBuf>,
+    /// Whether [`Self::read_linked`] follows links that lead outside.
+    is_checkout: bool,
+}
+
+/// A file that was read wherever its links lead.
+#[derive(Debug)]
+pub struct LinkedFile {
+    pub bytes: Vec<u8>,
+    /// Why the file is not part of the checkout. Its values must then enter no request and no message.
+    pub outside: Option<BoundaryError>,
 }
 
 /// Directories in which other programs and this one keep internal data, such as the packages of private
@@ -52,7 +62,18 @@ impl Boundary {
     pub fn of(dir: &Path) -> Self {
         // A missing directory has no contents to protect.
         let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
-        Self { dir, closed: Vec::new(), package: None }
+        Self { dir, closed: Vec::new(), package: None, is_checkout: false }
+    }
+
+    /// Creates the boundary of the user's own files, whose links may lead anywhere.
+    pub fn of_checkout(dir: &Path) -> Self {
+        Self { is_checkout: true, ..Self::of(dir) }
+    }
+
+    /// This boundary, for downloaded files in it.
+    #[must_use]
+    pub fn confined(self) -> Self {
+        Self { is_checkout: false, ..self }
     }
 
     /// Creates the boundary of a module's package.
@@ -64,7 +85,10 @@ impl Boundary {
     /// This boundary, for a module in the package of `other`.
     #[must_use]
     pub fn in_package_of(self, other: Option<&Self>) -> Self {
-        Self { package: other.and_then(|it| it.package.clone()), ..self }
+        match other {
+            Some(other) => Self { package: other.package.clone(), ..self.confined() },
+            None => self,
+        }
     }
 
     pub fn is_in_package(&self) -> bool {
@@ -176,14 +200,14 @@ impl Boundary {
         path.strip_prefix(&self.dir).unwrap_or(path)
     }
 
-    /// Follows all links in `path`. Fails if the target is outside, or if a link leads to a state, or to
-    /// or through a directory with internal data.
+    /// Follows all links in `path`. Fails if the target is outside, or if a link leads to a state or to
+    /// a directory with internal data.
     pub fn resolve(&self, path: &Path) -> Result<PathBuf, BoundaryError> {
-        let Way { target, turns, links } = Way::of(path)?;
-        for turn in &turns {
-            self.admit(path, turn)?;
+        let Way { target, links, .. } = Way::of(path)?;
+        let mut closed = self.closed_parts(&target).into_iter();
+        if !closed.all(|(dir, depth)| Self::is_own(path, &target, dir, depth)) {
+            return Err(BoundaryError::Closed { target: target.clone() });
         }
-        self.admit(path, &target)?;
         if !target.starts_with(&self.dir) {
             let boundary = self.dir.clone();
             return Err(BoundaryError::Outside { target, boundary });
@@ -194,16 +218,6 @@ impl Boundary {
         }
         path.metadata()?;
         Ok(target)
-    }
-
-    /// Checks a `place` on the way of `path`.
-    fn admit(&self, path: &Path, place: &Path) -> Result<(), BoundaryError> {
-        let mut closed = self.closed_parts(place).into_iter();
-        if closed.all(|(dir, depth)| Self::is_own(path, place, dir, depth)) {
-            Ok(())
-        } else {
-            Err(BoundaryError::Closed { target: place.to_owned() })
-        }
     }
 
     /// Whether `path` itself names a package in the directory `closed`, at this depth, and `place` is in
@@ -227,6 +241,18 @@ impl Boundary {
     /// Reads a file like [`read_capped`](crate::disk::read_capped). Fails if `path` leads outside.
     pub fn read_capped(&self, path: &Path, cap: u64) -> Result<Vec<u8>, BoundaryError> {
         Ok(read(&self.resolve(path)?, cap)?)
+    }
+
+    /// Like [`Self::read_capped`], but follows the links of a checkout to any file, as the tools do.
+    pub fn read_linked(&self, path: &Path, cap: u64) -> Result<LinkedFile, BoundaryError> {
+        match self.read_capped(path, cap) {
+            Err(reason @ (BoundaryError::Outside { .. } | BoundaryError::Closed { .. }))
+                if self.is_checkout =>
+            {
+                Ok(LinkedFile { bytes: read(path, cap)?, outside: Some(reason) })
+            }
+            inside => inside.map(|bytes| LinkedFile { bytes, outside: None }),
+        }
     }
 }
 
@@ -293,6 +319,9 @@ mod tests {
             let error = boundary.read_capped(&inside.join(name), 9).unwrap_err();
             assert!(matches!(error, BoundaryError::Outside { .. }), "{name}: {error}");
         }
+        assert!(boundary.read_linked(&inside.join("far"), 9).is_err());
+        let far = Boundary::of_checkout(&inside).read_linked(&inside.join("far"), 9).unwrap();
+        assert!(far.bytes == b"out" && far.outside.is_some());
     }
 
     #[test]
@@ -313,7 +342,6 @@ mod tests {
         for (link, target) in [
             ("b/l1", "../a/.terraform/modules/p/x.tf"),
             ("b/l2", "../a/data/modules/p/x.tf"),
-            ("b/l9", "../a/.terraform/modules/p/../../.."),
             ("b/l10", "../a/.terraform/modules/later"),
             ("b/l11", "../terraform.tfstate"),
             ("b/l3", "../cache/x"),

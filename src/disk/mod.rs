@@ -60,7 +60,7 @@ mod way;
 mod write;
 
 pub use blocking::on_blocking_pool;
-pub use boundary::{Boundary, BoundaryError};
+pub use boundary::{Boundary, BoundaryError, LinkedFile};
 pub use case::ignores_case;
 pub use copy::{copy_hashed, copy_tree};
 pub use copy_visible::share_visible_tree;
@@ -87,7 +87,7 @@ pub use safe_path::{SafePath, SafePathError};
 pub use space::require_space;
 pub use stale::{has_temps_in_use, remove_stale_temps, remove_stale_temps_below};
 pub use stamp::{FileStamp, dirs_below, seal_below, stamps_below, touch, wait_for_clock};
-pub use system::{have_same_owner, link_to_dir};
+pub use system::link_to_dir;
 pub use temp::{TempFile, is_temp_file};
 pub use time_budget::{InTime, TimeBudget, TimedStep};
 pub use tree::{TreeContent, copy_whole_tree, tree_content};

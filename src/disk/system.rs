@@ -254,27 +254,6 @@ fn unmapped_id(map: &str, setting: Option<&str>) -> Option<u32> {
     (!has_all).then(|| setting.and_then(|id| id.trim().parse().ok()).unwrap_or(NOBODY))
 }
 
-/// Whether two files or directories belong to the same user, or the first to this one. A link counts
-/// itself, since anybody can link to the files of others.
-#[cfg(unix)]
-pub fn have_same_owner(one: &Path, other: &Path) -> bool {
-    use std::os::unix::fs::MetadataExt as _;
-
-    let owner = |path: &Path| path.symlink_metadata().map(|found| found.uid());
-    match (owner(one), owner(other)) {
-        (Ok(one), Ok(other)) => {
-            is_same_id(one, other) || is_same_id(one, rustix::process::geteuid().as_raw())
-        }
-        (Err(_), _) | (_, Err(_)) => false,
-    }
-}
-
-/// The standard library does not provide owners on this system.
-#[cfg(not(unix))]
-pub fn have_same_owner(_one: &Path, _other: &Path) -> bool {
-    true
-}
-
 /// Whether the owner of `other` can certainly read a file or enter a directory. Their other groups are not
 /// known, and a group or an access control list can have fewer rights than everyone else.
 #[cfg(unix)]

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::address::{ModuleAddr, ProviderAddr};
 use crate::config::{CallPlace, ModuleFailure, RootModulesError, ScanError, StateError};
-use crate::disk::DiskError;
+use crate::disk::{BoundaryError, DiskError};
 use crate::document::{
     HclFileError, LOCK_FILE_NAME, MODULE_LOCK_NAME, ModulesManifestError, PackageId, RefusedRelease,
 };
@@ -202,6 +202,8 @@ pub enum OpError {
         #[source]
         source: HclFileError,
     },
+    #[error("the lock file `{}` is invalid", path.display())]
+    InvalidLockOutside { path: PathBuf, source: BoundaryError },
     #[error(transparent)]
     RootModules(#[from] RootModulesError),
     #[error("cannot {verb} the root module `{root}`")]
@@ -488,6 +490,8 @@ impl Failure for OpError {
             Self::ModuleCall(source) => source.advice(),
             Self::ModulesManifest { source, .. } => source.advice(),
             Self::ModuleLock { source, .. } | Self::Lock { source, .. } => source.advice(),
+            Self::InvalidLockOutside { .. } => ExitCode::Local
+                .hint("files outside the repository are not quoted; for details, replace the link with a copy"),
             Self::Scan(source) => source.advice(),
             Self::State(source) => source.advice(),
             Self::RootModules(source) => source.advice(),

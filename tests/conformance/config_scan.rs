@@ -130,7 +130,7 @@ fn walk(root: &Path, tool: Tool) -> Result<Tree, ScanError> {
             | ModuleProblem::Installed { .. }
             | ModuleProblem::NotInstalled
             | ModuleProblem::InGit
-            | ModuleProblem::Link { .. } => panic!("{}", failure.problem),
+            | ModuleProblem::InvalidOutside => panic!("{}", failure.problem),
         }
     }
     for addr in

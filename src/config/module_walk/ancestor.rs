@@ -20,6 +20,8 @@ pub(super) struct Ancestor {
     depth: usize,
     /// Whether it and all of its callers are on the user's disk.
     pub(super) is_own: bool,
+    /// Whether a link leads to it or one of its callers from the repository, which does not contain it.
+    pub(super) is_outside: bool,
     above: Option<Arc<Ancestor>>,
 }
 
@@ -33,6 +35,7 @@ impl Ready {
             is_callable: false,
             depth: self.above.depth + 1,
             is_own: self.above.is_own && self.is_on_disk(),
+            is_outside: self.is_outside,
             above: Some(Arc::clone(&self.above)),
         };
         if ancestor.depth > MAX_DEPTH {
@@ -58,6 +61,7 @@ impl Ancestor {
         Self {
             call: None,
             is_own: package.is_none(),
+            is_outside: false,
             package,
             dir: ".".to_owned(),
             is_callable: false,

@@ -29,13 +29,7 @@ impl Tree {
 
     fn search(&self, tool: ToolChoice, data_dir: &str) -> RootModuleSearch {
         let top = self.top.path().to_owned();
-        RootModuleSearch {
-            top,
-            tool,
-            data_dir: data_dir.into(),
-            excluded: Vec::new(),
-            caches: Vec::new(),
-        }
+        RootModuleSearch { top, tool, data_dir: data_dir.into(), excluded: Vec::new() }
     }
 
     fn names(&self) -> Vec<String> {
@@ -210,7 +204,7 @@ fn what_only_a_link_leads_to_is_told_unless_something_calls_it() {
         panic!("{:?}", found.skipped);
     };
     assert_eq!(link, "envs");
-    assert!(found.complete().is_err());
+    assert!(found.complete().is_ok());
 }
 
 fn write_test(tree: &Tree, dir: &str, source: &str) {

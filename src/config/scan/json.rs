@@ -166,12 +166,8 @@ impl Reader<'_> {
                 }
                 let value =
                     if schema.needs(name) { self.value(*json, strings, 0) } else { Value::Dynamic };
-                content.attributes.push(Attribute {
-                    name: name.clone(),
-                    value,
-                    text: ExpressionText::Json(Arc::from(json.raw), strings),
-                    at: json.at(),
-                });
+                let text = ExpressionText::Json(Arc::from(json.raw), strings);
+                content.attributes.push(Attribute::new(name.clone(), value, text, json.at()));
             } else {
                 schema.pass_over(name, || json.at());
             }

@@ -13,8 +13,9 @@
 //!   blocks, and values at most [`MAX_VALUE_DEPTH`] levels deep.
 //! - *A pipe or device with the name of a configuration file*: only regular files are opened, also
 //!   through links.
-//! - *A link to a file outside the package or repository*, to have it read: refused with an error
-//!   that contains both paths.
+//! - *A link to a file outside the package*, to have it read: refused.
+//! - *A link to a file outside the repository*, to have it sent or quoted: its requirements and literal
+//!   sources count, but its other values are unknown, and problems do not quote it (promise 5).
 //! - *Control characters in names*, to forge lines of output: escaped in messages.
 mod constant;
 mod declaration;
@@ -37,7 +38,7 @@ mod tool_signs;
 pub use local_calls::{CallsElsewhere, LocalCalls};
 pub use module::StatePlace;
 pub use module_call::{CallSource, ModuleCall};
-pub(in crate::config) use problem::LINKS;
+pub(in crate::config) use problem::VALIDATE;
 pub use problem::{Location, Problem, ScanError};
 pub use scanner::{Declarations, ModuleKind, ModuleScan, ParsedModule, scan_module};
 pub use syntax::MAX_VALUE_DEPTH;

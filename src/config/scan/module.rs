@@ -161,7 +161,7 @@ fn declare(variable: &mut Variable, block: &Content) {
         // A value that is not constant may be true.
         value.map(|value| value.unwrap_or(true))
     };
-    let ty = text("type").map(ExpressionText::without_quotes);
+    let ty = text("type").map(ExpressionText::into_type);
     variable.ty = ty.or(variable.ty.take());
     variable.default = text("default").or(variable.default.take());
     variable.is_const = is_true("const").or(variable.is_const);

@@ -31,6 +31,8 @@ pub struct ModuleCall {
     pub(in crate::config) arguments: BTreeMap<String, Given>,
     pub file: PathBuf,
     pub line: usize,
+    /// Whether the source is in a linked file outside the repository.
+    pub(in crate::config) is_outside: bool,
     /// The test file's path below the module directory, if the module is called by a `run` block.
     pub test_file: Option<String>,
 }
@@ -130,6 +132,7 @@ impl Call {
                 arguments: BTreeMap::new(),
                 file: self.at.file.to_path_buf(),
                 line: self.at.line,
+                is_outside: self.source.as_ref().is_some_and(|it| it.at.is_outside),
                 test_file: self.test_file.clone(),
             }),
             Err(problem) => {
@@ -272,6 +275,7 @@ mod tests {
                 arguments: BTreeMap::new(),
                 file: PathBuf::new(),
                 line: 1,
+                is_outside: false,
                 test_file: file.map(str::to_owned),
             };
             assert_eq!(call.key(), key);

@@ -63,12 +63,8 @@ impl Reader<'_> {
                 Err(error) => self.syntax_error(&error, attribute.expression_at),
             }
         }
-        Attribute {
-            name: attribute.name.to_owned(),
-            value,
-            text: ExpressionText::Native(Arc::from(attribute.expression)),
-            at: self.file.location(attribute.at),
-        }
+        let text = ExpressionText::Native(Arc::from(attribute.expression));
+        Attribute::new(attribute.name.to_owned(), value, text, self.file.location(attribute.at))
     }
 
     fn block(&mut self, block: &hcl::Block<'_>, schema: &'static BlockSchema) -> Option<Block> {

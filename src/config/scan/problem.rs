@@ -5,8 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::disk::BoundaryError;
-use crate::failure::{Advice, ExitCode, Failure, Problems, with_causes};
+use crate::failure::{Advice, ExitCode, Failure, Problems};
 
 /// A location in a configuration file. Lines and columns are counted from 1, columns in characters.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -15,6 +14,8 @@ pub struct Location {
     pub file: Arc<Path>,
     pub line: usize,
     pub column: usize,
+    /// Whether a link leads to the file from the repository, which does not contain it.
+    pub is_outside: bool,
 }
 
 impl fmt::Display for Location {
@@ -32,13 +33,11 @@ pub struct Problem {
 
 impl Problem {
     pub(super) fn new(at: &Location, text: impl Into<String>) -> Self {
+        if at.is_outside {
+            // The text may quote the file (promise 5).
+            return Self { at: at.clone(), text: NOT_QUOTED.to_owned(), hint: Some(VALIDATE) };
+        }
         Self { at: at.clone(), text: text.into(), hint: None }
-    }
-
-    pub(super) fn unreadable(at: &Location, source: &BoundaryError) -> Self {
-        let leads_out = matches!(source, BoundaryError::Outside { .. });
-        let text = format!("cannot read the file: {}", with_causes(source));
-        Self { hint: leads_out.then_some(LINKS), ..Self::new(at, text) }
     }
 }
 
@@ -84,8 +83,10 @@ impl fmt::Display for Problem {
 
 pub(super) const CONSTRAINT_NOT_TEXT: &str = "a version constraint must be a constant string";
 
-/// Explains which links are followed in the user's own modules.
-pub(in crate::config) const LINKS: &str = "links are only followed within the repository, which is the nearest directory with `.git`, or without one, within the current directory or the one given with `--chdir`; without `.git`, use `--recursive` in the top directory";
+const NOT_QUOTED: &str = "invalid configuration in a linked file outside the repository";
+
+/// For problems in files that messages must not quote.
+pub(in crate::config) const VALIDATE: &str = "files outside the repository are not quoted; for details, run `terraform validate` or `tofu validate`";
 
 #[derive(Debug, thiserror::Error)]
 pub enum ScanError {

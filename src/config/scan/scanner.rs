@@ -107,8 +107,7 @@ impl ParsedModule {
         !self.declared.files.is_empty()
     }
 
-    /// Reads the module in `directory`. A file that leads out of the boundary `within` is reported
-    /// as a problem.
+    /// Reads the module in `directory`. `within` is its package or repository.
     pub fn read(
         directory: &Path,
         within: Option<&Boundary>,

@@ -1,6 +1,6 @@
 //! The blocks and arguments of the language that this program needs, with their labels.
 
-use super::problem::{Location, escaped};
+use super::problem::Location;
 use crate::config::values::JsonStrings;
 
 /// The parts of a body to read. Everything else is skipped, because this program does not need it
@@ -54,11 +54,11 @@ impl BodySchema {
         self.blocks.iter().find(|block| block.kind == kind)
     }
 
-    /// Logs that a block is skipped, if its type is unknown.
+    /// Logs that a block is skipped, if its type is unknown. The type is not quoted, because a link
+    /// can lead to any file (promise 5).
     pub(super) fn pass_over(&self, kind: &str, at: impl FnOnce() -> Location) {
         if self.others.is_some_and(|others| !others.contains(&kind)) {
-            let (at, kind) = (at(), escaped(kind));
-            log::info!("{at}: skipped the unknown block `{kind}`");
+            log::info!("{}: skipped a block of an unknown type", at());
         }
     }
 }

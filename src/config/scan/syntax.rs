@@ -42,6 +42,16 @@ pub(super) struct Attribute {
 }
 
 impl Attribute {
+    /// An argument with its `value`, as far as that is constant, and its `text`.
+    ///
+    /// Of a file outside the repository, only constants can be evaluated, so
+    /// that none of its values enters a computed source (promise 5).
+    pub(super) fn new(name: String, value: Value, text: ExpressionText, at: Location) -> Self {
+        let is_constant = value == Value::Null || value.as_text().is_some();
+        let text = if at.is_outside && !is_constant { text.outside(&at.file) } else { text };
+        Self { name, value, text, at }
+    }
+
     pub(super) fn named(&self) -> (String, ExpressionText) {
         (self.name.clone(), self.text.clone())
     }

@@ -107,7 +107,7 @@ fn nearest_existing(path: &Path) -> Result<Option<&Path>, ValueProblem> {
 
 /// Whether a file is a state under another name, such as a `backend "local"` can choose, or what
 /// `terraform show -json` prints of a state or plan.
-fn is_state(bytes: &[u8]) -> bool {
+pub(in crate::config) fn is_state(bytes: &[u8]) -> bool {
     if !bytes.trim_ascii_start().starts_with(b"{") {
         return false;
     }

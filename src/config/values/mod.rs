@@ -17,7 +17,7 @@ mod types;
 mod value;
 mod variable;
 
-pub(in crate::config) use files::Files;
+pub(in crate::config) use files::{Files, is_state};
 pub(in crate::config) use given::values_of_file;
 pub(in crate::config) use inputs::Given;
 pub use inputs::Inputs;

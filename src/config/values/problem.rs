@@ -74,6 +74,8 @@ pub enum Withheld {
         /// The environment variable.
         variable: String,
     },
+    /// The value is in a linked file outside the repository (promise 5).
+    Outside { file: PathBuf },
     /// The value may come from a variables file that is not read.
     File { file: PathBuf, reason: String },
     /// The value may come from an environment variable with arguments, which cannot be split into words.
@@ -90,6 +92,13 @@ impl fmt::Display for Withheld {
                     f,
                     "`{}`, which is only used if you specify the tool",
                     variable.escape_debug()
+                )
+            }
+            Self::Outside { file } => {
+                write!(
+                    f,
+                    "a value in `{}`, which is linked from outside the repository",
+                    file.display()
                 )
             }
             Self::File { file, reason } => {
@@ -182,9 +191,10 @@ impl ValueProblem {
             Self::Withheld(Withheld::Environment { .. }) => {
                 format!("allow it with `--tool {tool}` or `PROVENDER_TOOL={tool}`")
             }
-            Self::Withheld(Withheld::File { .. }) => {
-                "correct the file; it must be in the repository unless you pass it with `--var-file`".to_owned()
+            Self::Withheld(Withheld::Outside { .. }) => {
+                "use a literal source, set a variable with `--var`, or copy the file into the repository; in a copy without `.git`, run `git init` in its top directory".to_owned()
             }
+            Self::Withheld(Withheld::File { .. }) => "correct the file".to_owned(),
             Self::Withheld(Withheld::Arguments { .. }) => {
                 "put arguments with characters such as `;` and `(` in single quotes".to_owned()
             }

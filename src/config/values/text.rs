@@ -1,10 +1,11 @@
 //! Expressions that are kept as text until they are needed, because they take much more memory when
 //! they are parsed.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use super::budget::Budget;
-use super::problem::ValueProblem;
+use super::problem::{ValueProblem, Withheld};
 use crate::document::JsonTree;
 use crate::document::hcl::{Expression, TemplatePart, parse_expression, parse_template};
 
@@ -16,6 +17,11 @@ const COST: usize = 4;
 pub(in crate::config) enum ExpressionText {
     Native(Arc<str>),
     Json(Arc<str>, JsonStrings),
+    /// An expression in a linked file outside the repository, which has no value here.
+    Outside {
+        file: Arc<Path>,
+        text: Box<Self>,
+    },
 }
 
 /// How strings in the JSON syntax are read.
@@ -26,13 +32,25 @@ pub(in crate::config) enum JsonStrings {
 }
 
 impl ExpressionText {
-    /// Reads a string in the JSON syntax as an expression instead of a template, as for types.
-    pub(in crate::config) fn without_quotes(self) -> Self {
-        let code = match &self {
-            Self::Native(_) => None,
-            Self::Json(text, _) => serde_json::from_str::<String>(text).ok(),
-        };
-        code.map_or(self, |code| Self::Native(code.into()))
+    /// Marks it as a part of `file`, which is outside the repository.
+    pub(in crate::config) fn outside(self, file: &Arc<Path>) -> Self {
+        Self::Outside { file: Arc::clone(file), text: Box::new(self) }
+    }
+
+    /// Reads it as the type of a variable, which in the JSON syntax is a string.
+    pub(in crate::config) fn into_type(self) -> Self {
+        match &self {
+            Self::Native(_) => self,
+            Self::Json(text, _) => {
+                let code = serde_json::from_str::<String>(text);
+                code.map_or(self, |code| Self::Native(code.into()))
+            }
+            // Only `optional` brings values into a type.
+            Self::Outside { text, .. } => match text.clone().into_type() {
+                Self::Native(code) if !code.contains("optional") => Self::Native(code),
+                Self::Native(_) | Self::Json(..) | Self::Outside { .. } => self,
+            },
+        }
     }
 
     /// Whether it is a string in the JSON syntax that has another value as a template than as it is written.
@@ -44,14 +62,20 @@ impl ExpressionText {
     }
 
     pub(super) fn parse(&self, budget: &Budget) -> Result<Expression, ValueProblem> {
-        let (Self::Native(text) | Self::Json(text, _)) = self;
-        budget.charge(text.len().saturating_mul(COST))?;
+        let charge = |text: &str| budget.charge(text.len().saturating_mul(COST));
         let invalid = || ValueProblem::invalid("the expression is invalid; strings need quotes");
         match self {
-            Self::Native(text) => parse_expression(text).map_err(|_| invalid()),
+            Self::Native(text) => {
+                charge(text)?;
+                parse_expression(text).map_err(|_| invalid())
+            }
             Self::Json(text, strings) => {
+                charge(text)?;
                 let tree = JsonTree::parse(text.as_bytes()).map_err(|_| invalid())?;
                 strings.expression(tree)
+            }
+            Self::Outside { file, .. } => {
+                Err(ValueProblem::Withheld(Withheld::Outside { file: file.to_path_buf() }))
             }
         }
     }

@@ -57,7 +57,10 @@ impl Variable {
         let ty = self.ty(budget)?;
         budget.charge(value.size().bytes)?;
         // The tools check the type of the default even if there is another value.
-        let default = self.default_value(budget)?;
+        let default = match self.default_value(budget) {
+            Err(ValueProblem::Withheld(_)) if !value.is_null() => None,
+            default => default?,
+        };
         let default = default.map(|default| default.convert_within(&ty, budget)).transpose()?;
         if self.refuses_null && default.as_ref().is_some_and(Value::is_null) {
             return Err(ValueProblem::invalid("the default cannot be null"));

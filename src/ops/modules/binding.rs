@@ -7,7 +7,7 @@ use crate::address::{CallKey, ModuleSource, RemoteModule, Tool, query_pairs, spl
 use crate::config::{OpenCall, RootModule};
 use crate::disk::Boundary;
 use crate::document::{LockedModule, MODULE_LOCK_NAME, ModuleLock, PackageIdentity};
-use crate::ops::lock_text::lock_text;
+use crate::ops::lock_text::LockText;
 use crate::ops::{LockMode, ModuleInstallError, ModuleLockGap, OpError, Reporter};
 use crate::package::FormatChoice;
 use crate::version::ModuleVersion;
@@ -22,11 +22,13 @@ pub(in crate::ops) fn module_lock_in(
     within: Option<&Boundary>,
 ) -> Result<Option<ModuleLock>, OpError> {
     let path = dir.join(MODULE_LOCK_NAME);
-    let Some(text) = lock_text(&path, within)? else {
+    let Some(file) = LockText::read(&path, within)? else {
         return Ok(None);
     };
-    let lock = ModuleLock::parse(&text);
-    let lock = lock.map_err(|source| OpError::ModuleLock { path, source })?;
+    let lock = ModuleLock::parse(&file.text);
+    let lock = lock.map_err(|source| {
+        file.invalid(&path, OpError::ModuleLock { path: path.clone(), source })
+    })?;
     Ok(Some(lock))
 }
 

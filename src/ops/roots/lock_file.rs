@@ -6,8 +6,8 @@ use crate::address::Tool;
 use crate::config::RootModule;
 use crate::disk::{self, Boundary, DiskError, RootedPath};
 use crate::document::lock_file::OtherBlocks;
-use crate::document::{HclFileError, LOCK_FILE_NAME, Locks};
-use crate::ops::lock_text::lock_text;
+use crate::document::{LOCK_FILE_NAME, Locks};
+use crate::ops::lock_text::LockText;
 use crate::ops::{Effect, OpError, Reporter};
 
 /// Reads the lock file of a root module. A missing file means no locks.
@@ -20,11 +20,19 @@ pub(in crate::ops) fn read_lock_file(
     within: Option<&Boundary>,
     tool: Tool,
 ) -> Result<Locks, OpError> {
-    let Some(text) = lock_text(path, within)? else {
+    let Some(file) = LockText::read(path, within)? else {
         return Ok(Locks::default());
     };
-    let fault = |source: HclFileError| OpError::Lock { path: path.to_owned(), source };
-    let locks = Locks::parse(&text, tool).map_err(fault)?;
+    let mut locks = match Locks::parse(&file.text, tool) {
+        Ok(locks) => locks,
+        Err(source) => {
+            return Err(file.invalid(path, OpError::Lock { path: path.to_owned(), source }));
+        }
+    };
+    if file.outside.is_some() {
+        // They would be copied into the repository (promise 5).
+        locks.other_blocks = OtherBlocks::default();
+    }
     if locks.other_blocks != OtherBlocks::default() {
         log::info!("{}: skipped unknown blocks", path.display());
     }
@@ -53,14 +61,14 @@ pub(in crate::ops) enum Settled {
     Differs,
 }
 
-/// Writes `text`, or compares the file with it. Blocks.
+/// Writes `text`, or compares the file with it. Line ends make no difference. Blocks.
 pub(in crate::ops) fn settle(
     path: &Path,
     text: &str,
     effect: Effect,
 ) -> Result<Settled, DiskError> {
-    let on_disk = || disk::read_capped(path, text.len() as u64);
-    let is_same = path.is_file() && on_disk().is_ok_and(|bytes| bytes == text.as_bytes());
+    let on_disk = LockText::read(path, None);
+    let is_same = on_disk.is_ok_and(|file| file.is_some_and(|file| file.text == text));
     match (is_same, effect) {
         (true, _) => Ok(Settled::Same),
         (false, Effect::Preview) => Ok(Settled::Differs),

@@ -1,6 +1,6 @@
 //! Finds the root modules that a command with `--recursive` works on.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use crate::address::DirPattern;
 use crate::config::{
@@ -16,14 +16,12 @@ pub async fn root_modules_below(
     tool: ToolChoice,
     environment: &Environment,
     excluded: &[DirPattern],
-    caches: &[PathBuf],
 ) -> Result<FoundRootModules, OpError> {
     let search = RootModuleSearch {
         top: top.to_owned(),
         tool,
         data_dir: data_dir(environment),
         excluded: excluded.to_vec(),
-        caches: caches.to_vec(),
     };
     Ok(on_blocking_pool(move || find_root_modules(&search)).await?)
 }
