@@ -17,6 +17,9 @@ pub const TERRAFORM_CONFIG: &str = "TERRAFORM_CONFIG";
 /// The user's home directory. Ignored if empty.
 pub const HOME: &str = "HOME";
 
+/// The current directory as the shell spells it, with its links. Ignored if it is another directory.
+pub const PWD: &str = "PWD";
+
 /// The base of configuration directories, used by `tofu`. Ignored if empty.
 pub const XDG_CONFIG_HOME: &str = "XDG_CONFIG_HOME";
 

@@ -92,6 +92,8 @@ pub type PlacedModule = (Option<PathBuf>, String, Option<ModuleVersion>);
 #[derive(Debug)]
 pub struct ModuleWalk {
     root_dir: PathBuf,
+    /// The same directory, as expressions see it.
+    working_dir: PathBuf,
     tool: Tool,
     workspace: Result<String, Withheld>,
     /// The repository of the user's own modules.
@@ -142,6 +144,7 @@ impl ModuleWalk {
     pub fn start(root: &RootModule, inputs: &Inputs) -> Result<Self, ScanError> {
         let mut walk = Self {
             root_dir: root.dir.clone(),
+            working_dir: inputs.files.base.clone(),
             workspace: inputs.workspace.clone(),
             repository: Some(root.repository.clone()),
             ignores_case: disk::ignores_case(&root.dir),
@@ -163,6 +166,7 @@ impl ModuleWalk {
     pub fn of_calls(tool: Tool) -> Self {
         Self {
             root_dir: PathBuf::new(),
+            working_dir: PathBuf::new(),
             tool,
             workspace: Inputs::of_root().workspace,
             repository: None,
@@ -369,7 +373,7 @@ impl ModuleWalk {
             unread: None,
             module_path: ready.dir.clone(),
             workspace: self.workspace.clone(),
-            files: Files { base: self.root_dir.clone(), within: self.boundary(ready, above) },
+            files: Files { base: self.working_dir.clone(), within: self.boundary(ready, above) },
         }
     }
 

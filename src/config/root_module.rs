@@ -27,6 +27,8 @@ const DATA_DIR: &str = ".terraform";
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RootModule {
     pub dir: PathBuf,
+    /// The absolute path of `dir`, as a tool that runs there sees it.
+    working_dir: PathBuf,
     /// `.terraform`, or the directory in `TF_DATA_DIR`.
     pub data_dir: RootedPath,
     pub tool: Tool,
@@ -76,6 +78,7 @@ impl RootModule {
         let repository = Boundary::of_checkout(found.as_deref().unwrap_or(&dir));
         let repository = repository.without(closed_data_dirs(&dir, &data_dir, environment));
         let root = Self {
+            working_dir: working_dir(&dir, environment),
             repository,
             is_own: true,
             is_in_repository: found.is_some(),
@@ -173,7 +176,8 @@ impl RootModule {
             (Some(_), GivenUse::Nothing) => Err(of_environment(environment::TF_WORKSPACE)),
             (None, _) | (_, GivenUse::Sources) => self.workspace(),
         };
-        inputs.files = Files { base: self.dir.clone(), within: Some(self.repository.clone()) };
+        inputs.files =
+            Files { base: self.working_dir.clone(), within: Some(self.repository.clone()) };
         for (name, text) in &self.given {
             let variable = format!("{}{name}", environment::TF_VAR_PREFIX);
             let given = given_text(text, self.given_use(), &variable);
@@ -211,6 +215,14 @@ impl RootModule {
     pub(super) fn workspace_file(&self) -> RootedPath {
         self.data_dir.join(WORKSPACE_FILE)
     }
+}
+
+/// As in Go, `PWD` spells the current directory if it leads there.
+fn working_dir(dir: &Path, environment: &Environment) -> PathBuf {
+    let real = disk::real_path(dir).unwrap_or_else(|_| dir.to_owned());
+    let spelled = environment.non_empty(environment::PWD).map(PathBuf::from);
+    let is_same = |it: &PathBuf| it.is_absolute() && disk::real_path(it).is_ok_and(|it| it == real);
+    spelled.filter(is_same).unwrap_or(real)
 }
 
 /// Whether `dir` is an unpacked provider, as in a plugin cache or a mirror: `OS_ARCH` with a plugin in it.

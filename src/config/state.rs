@@ -106,6 +106,9 @@ impl Failure for StateError {
     }
 }
 
+/// The legacy name of the provider that is built into the tools.
+const BUILT_IN: &str = "terraform";
+
 const CURRENT_VERSION: i64 = 4;
 
 /// How many characters of an invalid address are printed.
@@ -267,19 +270,26 @@ fn collect(
             text: text.chars().take(SHOWN).collect(),
         };
         let config = after_modules(text).ok_or_else(invalid)?;
-        let source = if config.starts_with("provider.") {
-            None
-        } else {
-            Some(provider_source(config, tool).ok_or_else(invalid)?)
+        let address = config.strip_prefix("provider[").and_then(quoted).map(|(it, _)| it);
+        let legacy = match address {
+            // Each tool parses the namespace `-` only on its own registry, but states have both.
+            Some(address) => address.rsplit('/').nth(1).filter(|it| *it == "-").map(|_| address),
+            None => config.strip_prefix("provider."),
         };
-        match source {
-            Some(ProviderSource::Installable(addr)) => drop(providers.insert(addr)),
-            Some(ProviderSource::BuiltIn(_)) => {}
-            Some(ProviderSource::Legacy(_)) | None => {
-                let (path, shown) = (path.display(), text.escape_default());
-                let warning = || format!("`{path}` has the legacy provider address `{shown}`");
-                warnings.extend((warnings.len() < MOST_WARNINGS).then(warning));
-            }
+        match legacy {
+            Some(name) if name.split('.').next() == Some(BUILT_IN) => {}
+            Some(_) => warnings.extend((warnings.len() < MOST_WARNINGS).then(|| {
+                format!(
+                    "`{}` has the legacy provider address `{}`; replace it with `{tool} state replace-provider`",
+                    path.display(),
+                    text.escape_default()
+                )
+            })),
+            None => match address.and_then(|it| ProviderSource::parse(it, tool).ok()) {
+                Some(ProviderSource::Installable(addr)) => drop(providers.insert(addr)),
+                Some(ProviderSource::BuiltIn(_) | ProviderSource::Legacy(_)) => {}
+                None => return Err(invalid()),
+            },
         }
     }
     Ok(StateProviders { providers: providers.into_iter().collect(), warnings })
@@ -296,12 +306,6 @@ fn after_modules(mut text: &str) -> Option<&str> {
         text = rest.strip_prefix('.')?;
     }
     Some(text)
-}
-
-/// The address at the start of `provider["ADDRESS"].ALIAS`.
-fn provider_source(config: &str, tool: Tool) -> Option<ProviderSource> {
-    let (address, _) = quoted(config.strip_prefix("provider[")?)?;
-    ProviderSource::parse(address, tool).ok()
 }
 
 /// The string without escapes at the start of `text`, and what follows it.
@@ -361,7 +365,8 @@ mod tests {
                 {"provider": "provider[\"registry.terraform.io/hashicorp/null\"].west"},
                 {"provider": "", "instances": [{"provider": "provider[\"example.com/acme/own\"]"}]},
                 {"provider": "module.a[\"x.y\"].module.b.provider[\"example.com/acme/net\"]"},
-                {"provider": "provider[\"terraform.io/builtin/terraform\"]"}
+                {"provider": "provider[\"terraform.io/builtin/terraform\"]"},
+                {"provider": "provider.terraform"}
             ]}"#,
         )
         .unwrap();
@@ -404,6 +409,10 @@ mod tests {
             (
                 r#"{"version": 4, "resources": [{"provider": "provider[\"registry.terraform.io/-/a\"]"}]}"#,
                 "registry.terraform.io/-/a",
+            ),
+            (
+                r#"{"version": 4, "resources": [{"provider": "provider[\"registry.opentofu.org/-/a\"]"}]}"#,
+                "state replace-provider",
             ),
         ] {
             let found = state(text).unwrap();

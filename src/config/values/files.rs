@@ -36,6 +36,14 @@ impl Files {
         self.within.as_ref().is_some_and(Boundary::is_in_package)
     }
 
+    /// `path` as an absolute path, without resolving links.
+    pub(crate) fn absolute(&self, path: &str) -> Result<String, ValueProblem> {
+        if !self.base.is_absolute() {
+            return Err(ValueProblem::ToolOnly("the current directory"));
+        }
+        Ok(clean_path(&crate::disk::with_slashes(&self.base.join(path))))
+    }
+
     /// The file at `path` with links resolved, or `None` if it does not exist.
     pub(crate) fn find(&self, path: &str) -> Result<Option<PathBuf>, ValueProblem> {
         let refused =

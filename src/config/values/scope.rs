@@ -105,6 +105,9 @@ impl References for Scope<'_> {
             ("var" | "local", _) => {}
             ("path", "module") => return Ok(Value::from(&*inputs.module_path)),
             ("path", "root") => return Ok(Value::from(".")),
+            ("path", "cwd") if self.tool == Tool::Tofu => {
+                return inputs.files.absolute(".").map(Value::from);
+            }
             ("terraform" | "tofu", "workspace") if self.tool == Tool::Tofu => {
                 return inputs.workspace.clone().map(Value::from).map_err(ValueProblem::Withheld);
             }

@@ -18,7 +18,7 @@ use crate::ops::{
     Action, LockedVersions, ModuleOutcome, OpError, PackageOutcome, Reporter, RootRequirements,
     SourcedRoot, Summary,
 };
-use crate::version::Version;
+use crate::version::{Version, VersionConstraints};
 
 /// What is installed or locked for a root module.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -95,6 +95,12 @@ impl<'r> RootAccount<'r> {
         if terms.kinds == Kinds::Modules {
             required.requirements.clear();
             required.is_complete = false;
+        }
+        if terms.versions == LockedVersions::Newest {
+            // Their only constraint is a locked prerelease.
+            let of_state =
+                required.requirements.iter_mut().filter(|it| required.of_state.contains(it.0));
+            of_state.for_each(|(_, constraints)| *constraints = VersionConstraints::default());
         }
         let tool = root.module.tool;
         let on_disk = read_locks(&root.module)?;

@@ -19,6 +19,7 @@ use crate::config::{
 use crate::document::LOCK_FILE_NAME;
 use crate::ops::modules::install::start_walk;
 use crate::ops::modules::place::ModulesPlace;
+use crate::ops::roots::lock_file::{adopted, read_locks};
 use crate::ops::{OpError, Reporter, SilentReporter};
 use crate::version::{ModuleVersion, VersionConstraints};
 
@@ -161,7 +162,25 @@ pub(in crate::ops) fn requirements_of_tree(
     for state in state_files(root, place.as_ref())? {
         add_state(&mut required, state, root, reporter)?;
     }
+    allow_locked_prereleases(&mut required, root)?;
     Ok(required)
+}
+
+/// Only an exact constraint selects a prerelease, and a state has no constraints. So a provider that
+/// only the state needs keeps a locked prerelease.
+fn allow_locked_prereleases(
+    required: &mut RootRequirements,
+    root: &RootModule,
+) -> Result<(), OpError> {
+    if required.of_state.is_empty() {
+        return Ok(());
+    }
+    for (addr, lock) in adopted(read_locks(root)?, root.tool, &SilentReporter).providers {
+        if lock.version.is_prerelease() && required.of_state.contains(&addr) {
+            required.requirements.insert(addr, VersionConstraints::exactly(&lock.version));
+        }
+    }
+    Ok(())
 }
 
 /// Like [`requirements_of_tree`], but without the state.

@@ -14,6 +14,7 @@ use md5::Md5;
 use sha1::Sha1;
 
 pub(super) const FUNCTIONS: &[Function] = &[
+    ("abspath", 1..=1, |it| Ok(it.files.absolute(&it.text(0)?)?.into())),
     ("basename", 1..=1, |it| Ok(base_name(&it.text(0)?).into())),
     ("dirname", 1..=1, |it| Ok(directory(&it.text(0)?).into())),
     ("file", 1..=1, |it| text_of(content(it)?)),
