@@ -22,7 +22,7 @@ use crate::config::cli_config::NotHonoured;
 use crate::config::{
     Checkout, ChosenBy, CliConfig, Environment, GivenVariable, ModuleRequest, NetrcEntry, Patience,
     ProviderRequest, RootModule, ToolChoice, environment, home_dir, implied_mirror_dirs,
-    netrc_of_git, netrc_secrets_of_git, read_netrc, temp_dir, user_data_dir,
+    netrc_of_git, netrc_secrets_of_git, plugin_dirs, read_netrc, temp_dir, user_data_dir,
 };
 use crate::document::{FileNames, KnownSigners};
 use crate::failure::ExitCode;
@@ -209,6 +209,11 @@ impl<'e> Context<'e> {
     /// The same context for another tool.
     pub(super) fn of_tool(&self, choice: ToolChoice) -> Self {
         Self { tool: choice.tool, chosen_by: choice.by, ..self.clone() }
+    }
+
+    /// The same context with relative paths that start from `dir`.
+    pub(super) fn in_dir(&self, dir: &Path) -> Self {
+        Self { dir: dir.to_owned(), ..self.clone() }
     }
 
     pub(super) fn root_module(&self, dir: PathBuf, tool: ToolChoice) -> RootModule {
@@ -532,6 +537,7 @@ impl<'e> Context<'e> {
             dir: self.dir.clone(),
             trees: self.trees.clone(),
             checkout: self.checkout.clone(),
+            plugin_dirs: plugin_dirs(environment),
             implied_dirs: PackageSources::implied_dirs(&config, tool, environment, started_in),
             config,
         })

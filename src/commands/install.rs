@@ -103,21 +103,25 @@ impl InstallArgs {
         let found =
             Roots::find(context, self.recursive, purpose, self.source(PackagesFrom::Methods))
                 .await?;
-        let request = InstallTreeRequest {
-            roots: found.sourced(context),
-            platform,
-            lock_mode: self.lock_mode(),
-            jobs: context.jobs,
-            kinds: Kinds::of_flags(self.providers_only, self.modules_only),
-        };
         let reporter = context.reporter();
         let cache = context.cache_to_fill();
         let network = found.any_network();
         let fetcher = network.fetcher(&reporter, cache.as_ref());
-        let mut results = install_tree(&fetcher, &request).await;
+        let (mut roots, mut results) = (Vec::new(), Vec::new());
+        for group in found.groups(context) {
+            let request = InstallTreeRequest {
+                roots: group,
+                platform: platform.clone(),
+                lock_mode: self.lock_mode(),
+                jobs: context.jobs,
+                kinds: Kinds::of_flags(self.providers_only, self.modules_only),
+            };
+            results.extend(install_tree(&fetcher, &request).await);
+            roots.extend(request.roots);
+        }
         drop(reporter);
         if self.recursive {
-            let tree = TreeSummary::of("install", &request.roots, results);
+            let tree = TreeSummary::of("install", &roots, results);
             return Ok(report_tree(context, "install", &tree));
         }
         Ok(report(context, "install", &results.remove(0)?))

@@ -167,7 +167,8 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     ),
     (
         "TF_CLI_ARGS, TF_CLI_ARGS_init",
-        "Arguments for the tools. `-var` and `-var-file` work like `TF_VAR_*`; other arguments are ignored.",
+        "Arguments for the tools. `-var` and `-var-file` work like `TF_VAR_*`. With `-plugin-dir`, `install` \
+         takes providers only from these directories. Other arguments are ignored.",
     ),
     (
         "GIT_ASKPASS, SSH_ASKPASS",

@@ -29,8 +29,8 @@ use crate::store::{MirrorStore, OciMirrorPlace, ProofRules};
 /// Where a command takes packages from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum PackagesFrom<'a> {
-    /// The methods of `provider_installation`, or without that block, implied local mirrors and
-    /// registries.
+    /// The directories of `-plugin-dir`, or else the methods of `provider_installation`, or else implied
+    /// local mirrors and registries.
     Methods,
     /// Like `Methods`, for packages to be placed in this directory. Leaves out the directory itself
     /// and all implied mirrors.
@@ -76,6 +76,8 @@ pub(super) struct PackageSources {
     /// Base of the relative paths in installation methods: the directory of the root module.
     pub(super) dir: PathBuf,
     pub(super) implied_dirs: Vec<PathBuf>,
+    /// The directories of `-plugin-dir`, or the variable in which they cannot be read.
+    pub(super) plugin_dirs: Result<Vec<PathBuf>, &'static str>,
     pub(super) trees: RemoteTrees,
     pub(super) checkout: Checkout,
 }
@@ -110,6 +112,17 @@ impl PackageSources {
 
     /// The installation methods, in the order that the tools use.
     pub(super) fn chain(&self) -> Result<SourceChain, CommandError> {
+        let plugin_dirs = self.plugin_dirs.as_ref().map_err(|variable| {
+            CommandError::usage(
+                format!(
+                    "cannot read `-plugin-dir`: `{variable}` has an open quote or a shell operator"
+                ),
+                "put arguments with characters such as `;` and `(` in single quotes",
+            )
+        })?;
+        if !plugin_dirs.is_empty() {
+            return Ok(self.plugin_dir_chain(plugin_dirs));
+        }
         match self.installation() {
             Some(block) => self.configured_chain(block, None),
             None => Ok(self.implied_chain()),
@@ -256,6 +269,18 @@ impl PackageSources {
             source,
             owner: Owner::Chosen,
         })
+    }
+
+    /// `-plugin-dir` replaces all other methods (facts/providers 6.10).
+    fn plugin_dir_chain(&self, dirs: &[PathBuf]) -> SourceChain {
+        const VARIABLES: &str = "`TF_CLI_ARGS` or `TF_CLI_ARGS_init`";
+        let link = |dir: &PathBuf| ChainLink {
+            name: format!("`-plugin-dir={}` in {VARIABLES}", dir.display()),
+            rule: ServingRule::Every,
+            source: self.directory(self.dir.join(dir), LayoutUse::Any),
+            owner: Owner::Chosen,
+        };
+        SourceChain::new(dirs.iter().map(link).collect(), VARIABLES.to_owned())
     }
 
     /// Without configured methods: the implied local mirrors, then the registry for providers that

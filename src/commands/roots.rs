@@ -3,18 +3,20 @@
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::address::Tool;
 use crate::commands::context::{Context, Network};
 use crate::commands::error::CommandError;
 use crate::commands::package_sources::PackagesFrom;
-use crate::config::{FoundRootModule, ToolChoice};
+use crate::config::{FoundRootModule, ToolChoice, plugin_dirs};
 use crate::ops::{OpError, SourcedRoot, root_modules_below};
 
 pub(super) struct Roots {
     found: Vec<FoundRootModule>,
     networks: BTreeMap<Tool, Network>,
+    /// One for each root module, if a relative `-plugin-dir` gives each its own source.
+    own_networks: Vec<Network>,
     is_tree: bool,
 }
 
@@ -36,7 +38,23 @@ impl Roots {
             }]
         };
         let tools = found.iter().map(|root| root.tool.tool);
-        Ok(Self { networks: networks(context, tools, from)?, found, is_tree })
+        let networks = networks(context, tools, from)?;
+        let is_relative = |dirs: Vec<PathBuf>| dirs.iter().any(|dir| dir.is_relative());
+        let have_own = is_tree
+            && from == PackagesFrom::Methods
+            && plugin_dirs(context.environment).is_ok_and(is_relative);
+        let own = found.iter().filter(|_| have_own);
+        let own = own.map(|root| context.in_dir(&root.dir).network_of(root.tool.tool, from));
+        Ok(Self { own_networks: own.collect::<Result<_, _>>()?, networks, found, is_tree })
+    }
+
+    /// The root modules in groups that can share the packages of their sources.
+    pub(super) fn groups(&self, context: &Context<'_>) -> Vec<Vec<SourcedRoot<'_>>> {
+        let all = self.sourced(context);
+        if self.own_networks.is_empty() {
+            return vec![all];
+        }
+        all.into_iter().map(|root| vec![root]).collect()
     }
 
     /// The tool for addresses without a host: that of the root modules, if they agree.
@@ -51,8 +69,9 @@ impl Roots {
     }
 
     pub(super) fn with_networks(&self) -> impl Iterator<Item = (&FoundRootModule, &Network)> {
-        let roots = self.found.iter();
-        roots.filter_map(|root| Some((root, self.networks.get(&root.tool.tool)?)))
+        self.found.iter().enumerate().filter_map(|(number, root)| {
+            Some((root, self.own_networks.get(number).or(self.networks.get(&root.tool.tool))?))
+        })
     }
 
     pub(super) fn sourced(&self, context: &Context<'_>) -> Vec<SourcedRoot<'_>> {

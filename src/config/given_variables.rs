@@ -1,11 +1,15 @@
-//! Values for the input variables of root modules, given by options and in the environment.
+//! Values for the input variables of root modules, given by options and in the environment, and the
+//! other arguments that the environment adds to `init`.
 
 use std::path::PathBuf;
 
 use crate::config::{Environment, environment};
 
+/// The variables with arguments for `init`. The tools add them in this order, and later values win.
+const VARIABLES: [&str; 2] = [environment::TF_CLI_ARGS_INIT, environment::TF_CLI_ARGS];
+
 /// The next word after one of these flags of `init` is its value, even if it looks like a flag.
-const OTHER_FLAGS_WITH_VALUES: [&str; 7] = [
+const FLAGS_WITH_VALUES: [&str; 9] = [
     "backend-config",
     "from-module",
     "json-into",
@@ -13,6 +17,8 @@ const OTHER_FLAGS_WITH_VALUES: [&str; 7] = [
     "lockfile",
     "plugin-dir",
     "test-directory",
+    "var",
+    "var-file",
 ];
 
 /// An occurrence of `-var` or `-var-file`.
@@ -35,36 +41,48 @@ impl GivenVariable {
     /// The values in the arguments that the environment adds to the tools' `init`. Their other
     /// flags are ignored. Fails with the name of a variable that cannot be split into words.
     pub(super) fn of_environment(environment: &Environment) -> Result<Vec<Self>, &'static str> {
-        let mut words = Vec::new();
-        // The tools add them in this order, and later values win.
-        for name in [environment::TF_CLI_ARGS_INIT, environment::TF_CLI_ARGS] {
-            words.extend(split_words(environment.get(name).unwrap_or_default()).ok_or(name)?);
-        }
-        Ok(Self::of_arguments(words.into_iter()))
+        let given = |(flag, value): (&str, String)| match flag {
+            "var" => Self::parse(&value),
+            "var-file" => Some(Self::File(value.into())),
+            _ => None,
+        };
+        Ok(flags_of_init(environment)?.into_iter().filter_map(given).collect())
     }
+}
 
-    /// Reads `-var X`, `-var=X` and the same for `-var-file`, with one or two dashes.
-    fn of_arguments(mut words: impl Iterator<Item = String>) -> Vec<Self> {
-        let mut given = Vec::new();
-        while let Some(word) = words.next() {
-            let Some(flag) = word.strip_prefix('-') else {
-                continue;
-            };
-            let flag = flag.strip_prefix('-').unwrap_or(flag);
-            let (flag, value) = match flag.split_once('=') {
-                Some((flag, value)) => (flag, Some(value.to_owned())),
-                None => (flag, None),
-            };
-            let mut value = || value.clone().or_else(|| words.next());
-            match flag {
-                "var" => given.extend(value().as_deref().and_then(Self::parse)),
-                "var-file" => given.extend(value().map(|file| Self::File(file.into()))),
-                _ if OTHER_FLAGS_WITH_VALUES.contains(&flag) => drop(value()),
-                _ => {}
-            }
-        }
-        given
+/// The directories of `-plugin-dir` in the arguments that the environment adds to `init`
+/// (facts/providers 6.10). Relative ones start from the root module. Fails with the name of a variable
+/// that cannot be split into words, if it hides such a flag.
+pub fn plugin_dirs(environment: &Environment) -> Result<Vec<PathBuf>, &'static str> {
+    let has_flag = |name: &&str| environment.get(name).is_some_and(|it| it.contains("-plugin-dir"));
+    if !VARIABLES.iter().any(has_flag) {
+        return Ok(Vec::new());
     }
+    let flags = flags_of_init(environment)?.into_iter();
+    Ok(flags.filter(|(flag, _)| *flag == "plugin-dir").map(|(_, dir)| dir.into()).collect())
+}
+
+/// The flags with values in [`VARIABLES`]: `-FLAG VALUE` or `-FLAG=VALUE`, with one or two dashes.
+fn flags_of_init(environment: &Environment) -> Result<Vec<(&'static str, String)>, &'static str> {
+    let mut words = Vec::new();
+    for name in VARIABLES {
+        words.extend(split_words(environment.get(name).unwrap_or_default()).ok_or(name)?);
+    }
+    let (mut words, mut flags) = (words.into_iter(), Vec::new());
+    while let Some(word) = words.next() {
+        let Some(flag) = word.strip_prefix('-') else {
+            continue;
+        };
+        let flag = flag.strip_prefix('-').unwrap_or(flag);
+        let (flag, value) = match flag.split_once('=') {
+            Some((flag, value)) => (flag, Some(value.to_owned())),
+            None => (flag, None),
+        };
+        if let Some(flag) = FLAGS_WITH_VALUES.into_iter().find(|it| *it == flag) {
+            flags.extend(value.or_else(|| words.next()).map(|value| (flag, value)));
+        }
+    }
+    Ok(flags)
 }
 
 /// Splits arguments as the tools do. Unlike in a shell, `\` escapes every character in double quotes, and `#`
@@ -104,6 +122,18 @@ mod tests {
             let expected = expected.map(|words| words.iter().map(ToString::to_string).collect());
             assert_eq!(split_words(text), expected, "{text}");
         }
+    }
+
+    #[test]
+    fn plugin_directories_have_all_spellings_of_a_flag() {
+        let dirs = |general: &str, of_init: &str| {
+            let pairs = [("TF_CLI_ARGS", general), ("TF_CLI_ARGS_init", of_init)];
+            plugin_dirs(&pairs.into_iter().map(|(a, b)| (a.to_owned(), b.to_owned())).collect())
+        };
+        let found = dirs("--plugin-dir c -var -plugin-dir=x", "-plugin-dir=a -plugin-dir 'b b'");
+        assert_eq!(found, Ok(["a", "b b", "c"].map(PathBuf::from).to_vec()));
+        assert_eq!(dirs("-var 'a", ""), Ok(Vec::new()));
+        assert_eq!(dirs("", "-plugin-dir 'a"), Err("TF_CLI_ARGS_init"));
     }
 
     #[test]

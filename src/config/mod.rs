@@ -27,7 +27,7 @@ pub use aws_profile::{is_region, variables_of_aws_profile, variables_of_named_pr
 pub use checkout::{Checkout, place_in_repository};
 pub use cli_config::{CliConfig, HostServices, ServiceValue};
 pub use environment::Environment;
-pub use given_variables::GivenVariable;
+pub use given_variables::{GivenVariable, plugin_dirs};
 pub use implied_mirrors::implied_mirror_dirs;
 pub use module_problem::{CallPlace, ModuleFailure, ModuleProblem};
 pub use module_request::{ModuleRequest, ModuleRequestError};
