@@ -137,6 +137,12 @@ impl ProviderAddr {
         self.to_string()
     }
 
+    /// Whether it is an address that the tools assume for a provider without `source`.
+    pub fn is_implied(&self) -> bool {
+        let is_default = |tool: &Tool| self.hostname().for_comparison() == tool.default_host();
+        self.namespace() == "hashicorp" && Tool::ALL.iter().any(is_default)
+    }
+
     pub(super) fn is_built_in(&self, tool: Tool) -> bool {
         let host = self.0.hostname.for_display();
         self.0.namespace == BUILT_IN_NAMESPACE

@@ -6,8 +6,8 @@ use std::io::{self, IsTerminal};
 use std::process;
 use std::time::Duration;
 
-use clap::Parser;
 use clap::error::ErrorKind;
+use clap::{Arg, CommandFactory as _, Parser};
 use tokio::runtime::{Builder, Runtime};
 
 use crate::commands::context::Context;
@@ -22,7 +22,8 @@ use crate::config::{Environment, environment, invalid_number};
 use crate::failure::{ExitCode, Failure};
 use crate::process::end_all;
 use crate::ui::{
-    Colour, JsonReport, Printer, PrinterOptions, Verbosity, install_logger, is_one_line,
+    Colour, JsonReport, Printer, PrinterOptions, RunningCommand, Verbosity, install_logger,
+    is_one_line,
 };
 
 /// Runs the program. The first argument is its name.
@@ -41,6 +42,7 @@ pub fn run(
     };
     let printer = Printer::new(printer_options(&cli.global, environment));
     install_logger(&printer);
+    running_command(&args).install();
     let code = match caught(|| carry_out(&cli, environment, &printer)) {
         Ok(code) => code,
         Err(error) => {
@@ -54,6 +56,28 @@ pub fn run(
         return process::ExitCode::from(error.exit_code().number());
     }
     process::ExitCode::from(code.map_or(0, ExitCode::number))
+}
+
+/// The command line without the program's name and the global options.
+fn running_command(args: &[OsString]) -> RunningCommand {
+    let cli = Cli::command();
+    let mut words = args.iter().skip(1).map(|arg| arg.to_string_lossy());
+    let mut own = Vec::new();
+    while let Some(word) = words.next() {
+        let name = word.split('=').next().unwrap_or_default();
+        let is_named = |option: &&Arg| {
+            option.get_long().is_some_and(|long| name == format!("--{long}"))
+                || option.get_short().is_some_and(|short| name.starts_with(&format!("-{short}")))
+        };
+        let is_bare = name == word && (name.starts_with("--") || name.len() == 2);
+        match cli.get_arguments().find(is_named) {
+            Some(option) if is_bare && option.get_action().takes_values() => drop(words.next()),
+            Some(_) => {}
+            None if word.starts_with("--") => own.extend(word.splitn(2, '=').map(str::to_owned)),
+            None => own.push(word.to_string()),
+        }
+    }
+    RunningCommand(own)
 }
 
 /// Tokio's usual runtime, but without its variable `TOKIO_WORKER_THREADS`, which panics if it is not a

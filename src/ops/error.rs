@@ -103,6 +103,8 @@ pub enum OpError {
     #[error("cannot use the provider that is required in `{place}`")]
     NoRequiredProvider {
         place: CallPlace,
+        /// What to do if the address may come from a missing `source`.
+        source_hint: Option<String>,
         #[source]
         source: Box<OpError>,
     },
@@ -114,6 +116,8 @@ pub enum OpError {
         /// Whether a prerelease matches, which only an exact constraint selects.
         matches_prerelease: bool,
     },
+    #[error("only version 0.0.0 of `{addr}` matches, which `terraform` and `tofu` never select")]
+    VersionZero { addr: ProviderAddr },
     /// The provider is in local directories, so that the registry was not asked.
     #[error("no version of `{addr}` in {} matches `{constraints}`", dirs.join(" or "))]
     NoLocalVersion { addr: ProviderAddr, constraints: VersionConstraints, dirs: Vec<String> },
@@ -327,11 +331,12 @@ impl OpError {
     pub(super) fn located(self, places: &BTreeMap<ProviderAddr, CallPlace>) -> Self {
         let error = if let Self::Shared(error) = &self { error } else { &self };
         if let Self::Versions { addr, source } = error
-            && source.is_absence()
+            && (source.is_absence() || matches!(source, SourceError::ProviderNowhere { .. }))
             && !matches!(source, SourceError::Offline)
             && let Some(place) = places.get(addr).cloned()
         {
-            return Self::NoRequiredProvider { place, source: Box::new(self) };
+            let source_hint = source_hint(addr, places.keys());
+            return Self::NoRequiredProvider { place, source_hint, source: Box::new(self) };
         }
         self
     }
@@ -508,10 +513,16 @@ impl Failure for OpError {
                 hints.push("without access to the registry, use a mirror with `--from DIR`".to_owned());
                 exit_code.hints(hints)
             }
+            Self::NoRequiredProvider { source_hint: Some(hint), source, .. } => {
+                source.exit_code().hints([hint.clone()].into_iter().chain(source.hints()))
+            }
             Self::NoRequiredProvider { source, .. } => source.advice(),
             Self::Shared(source) => source.advice(),
             Self::Disk(source) => source.advice(),
             Self::Store(source) => source.advice(),
+            Self::VersionZero { .. } => {
+ ExitCode::NotFound.hint("give the package another version, e.g. 0.0.1")
+}
             Self::NoLocalVersion { .. } => ExitCode::NotFound
                 .hint("the registry is not asked for providers in an implied local mirror; delete this one there to use the registry"),
             Self::NoMatchingVersion { addr, newest, matches_prerelease, .. } => ExitCode::NotFound
@@ -573,6 +584,22 @@ impl Failure for OpError {
 }
 
 const ALL_DENIED_HINT: &str = "the mirror stays as it is: correct the `deny` blocks in the project file, or delete the mirror";
+
+/// The hint for a missing provider whose address the tools assume if a module gives no `source`.
+fn source_hint<'a>(
+    addr: &ProviderAddr,
+    mut required: impl Iterator<Item = &'a ProviderAddr>,
+) -> Option<String> {
+    let ty = addr.ty();
+    addr.is_implied().then(|| match required.find(|other| other.ty() == ty && *other != addr) {
+        Some(other) => format!(
+            "if you mean `{other}`, add it to `required_providers` in this module too; modules do not inherit it"
+        ),
+        None => format!(
+            "`hashicorp/{ty}` is assumed unless `required_providers` in the same module has a `source` for `{ty}`"
+        ),
+    })
+}
 
 fn lock_hint(outdated: &[String], is_for_state: bool) -> String {
     match outdated {

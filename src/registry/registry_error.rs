@@ -57,6 +57,10 @@ impl Failure for RegistryError {
     fn advice(&self) -> Advice {
         match self {
             Self::Call(source) => source.advice(),
+            // The public registries hide nothing.
+            Self::NoSuchProvider { addr, .. } if addr.is_implied() => {
+                ExitCode::NotFound.hint("check the address")
+            }
             Self::NoSuchProvider { addr, .. } => ExitCode::NotFound.hint(format!(
                 "check the address; a private registry may hide `{addr}` from requests without a token"
             )),

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::failure::{Failure, Problems, causes};
 use crate::ops::{OpError, for_all_roots};
 use crate::registry::DiscoveryError;
+use crate::ui::hints::useful;
 use crate::ui::words::listed;
 
 pub(super) struct ErrorReport {
@@ -58,7 +59,7 @@ impl ErrorReport {
             message: error.to_string(),
             causes: Vec::new(),
             problems: Vec::new(),
-            hints: error.hints(),
+            hints: useful(error.hints()),
             of_host: None,
         };
         let mut last = report.message.clone();
@@ -107,7 +108,7 @@ impl ErrorReport {
         if let Some(Affected { verb, roots, places, hints }) =
             affected.filter(|it| it.roots.len() > 1)
         {
-            self.hints = hints;
+            self.hints = useful(hints);
             self.message = format!("cannot {verb} the root modules {}", listed(&roots));
             if let (Some(place), Some(cause)) = (places.first(), self.causes.first_mut()) {
                 *cause = cause.replace(place, &listed(&places));

@@ -5,6 +5,7 @@ mod dialog;
 mod error_report;
 mod explanation_text;
 mod finding_text;
+mod hints;
 mod json_cache;
 mod json_findings;
 mod json_outdated;
@@ -24,6 +25,7 @@ pub use credentials_text::{CredentialsRow, login_lines, logout_lines, status_lin
 pub use dialog::TerminalDialog;
 pub use explanation_text::{ExplanationReport, HostReport, explanation_lines};
 pub use finding_text::{finding_lines, verification_line};
+pub use hints::RunningCommand;
 pub use json_cache::CacheReport;
 pub use json_outdated::{HeldBackJson, OutdatedJsonRow};
 pub use json_report::{JsonPackage, JsonReport, ListedRow, MirroredRow, VersionRow};

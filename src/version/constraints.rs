@@ -65,6 +65,12 @@ impl VersionConstraints {
         self.matching([version], prereleases).next().is_some()
     }
 
+    /// Whether `version` is 0.0.0, and only that keeps it from being allowed.
+    pub fn refuses_as_zero(&self, version: &Version) -> bool {
+        let holds = |term: &Constraint| term.holds(version, Prereleases::ExactOnly);
+        version.is_unspecified() && self.terms.iter().all(holds)
+    }
+
     /// The allowed versions of `available`, in the same order.
     pub fn matching<'v>(
         &self,

@@ -13,5 +13,6 @@ mod render;
 pub(in crate::document) use constant::{Constant, evaluate};
 pub use locks::{LOCK_FILE_NAME, Locks, OtherBlocks, ProviderLock};
 pub use migrate::AdoptedLock;
+pub use read::OddConstraints;
 pub(in crate::document) use render::Quoted;
 pub use render::tool_of_header;

@@ -22,13 +22,27 @@ use crate::version::{Version, VersionConstraints};
 
 const CONFLICT_HINT: &str = "keep one side, e.g. with `git checkout --ours .terraform.lock.hcl`, then run `provender install` to complete it";
 
+/// How to read `constraints` that are invalid or not in canonical form.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OddConstraints {
+    /// As the tools do.
+    Refuse,
+    /// For a caller that writes the constraints anew.
+    Accept,
+}
+
 impl Locks {
     /// Reads the text of a lock file by the rules of `tool`.
     ///
     /// Invalid UTF-8 is only allowed in comments, and the caller may replace it beforehand.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, HclFileError> {
+        Self::parse_with(text, tool, OddConstraints::Refuse)
+    }
+
+    /// Like [`Self::parse`], with a choice about `constraints`.
+    pub fn parse_with(text: &str, tool: Tool, odd: OddConstraints) -> Result<Self, HclFileError> {
         read_hcl_file(text, CONFLICT_HINT, |body, refusals| {
-            let mut reader = Reader { tool, locks: Self::default(), refusals };
+            let mut reader = Reader { tool, odd, locks: Self::default(), refusals };
             for attribute in &body.attributes {
                 reader.refuse_argument(attribute);
             }
@@ -45,6 +59,7 @@ impl Locks {
 
 struct Reader<'r> {
     tool: Tool,
+    odd: OddConstraints,
     locks: Locks,
     refusals: &'r mut Refusals,
 }
@@ -137,7 +152,11 @@ impl Reader<'_> {
 
     fn read_constraints(&mut self, attribute: &Attribute<'_>) -> VersionConstraints {
         let value = self.refusals.expression(attribute);
-        let read = |value| self.read_canonical("constraints", &value, attribute.expression_at);
+        let at = attribute.expression_at;
+        let read = |value| match self.odd {
+            OddConstraints::Refuse => self.read_canonical("constraints", &value, at),
+            OddConstraints::Accept => self.refusals.text("constraints", &value, at)?.parse().ok(),
+        };
         value.and_then(read).unwrap_or_default()
     }
 
@@ -153,7 +172,8 @@ impl Reader<'_> {
         let canonical = read.as_ref().ok()?.to_string();
         if text != canonical {
             let refusal = format!("`{argument}` has `{text}`, which is not in canonical form");
-            let hint = format!("write it as `{canonical}`");
+            let repair = if argument == "constraints" { ", or run `provender lock`" } else { "" };
+            let hint = format!("write it as `{canonical}`{repair}");
             self.refusals.add(at, Refusal::from(refusal).with_hint(hint));
         }
         read.ok()

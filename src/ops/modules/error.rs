@@ -109,6 +109,9 @@ impl Failure for ModuleInstallError {
         match self {
             Self::Registry(source) => source.advice(),
             Self::ReleaseDate { source, .. } => without_date(source.advice()),
+            Self::NoMatchingVersion { addr, newest: None, .. } => ExitCode::NotFound.hint(format!(
+                "check the address, because some registries list no versions for an unknown module; run `provender versions {addr}` to list prereleases"
+            )),
             Self::NoMatchingVersion { addr, .. } => ExitCode::NotFound
                 .hint(format!("run `provender versions {addr}` to list the available versions")),
             Self::Refused(source) => source.advice(),

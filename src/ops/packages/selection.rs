@@ -188,6 +188,9 @@ pub(in crate::ops) fn no_matching_version(
     constraints: &VersionConstraints,
     answer: &VersionsAnswer,
 ) -> OpError {
+    if answer.versions.iter().any(|offer| constraints.refuses_as_zero(&offer.version)) {
+        return OpError::VersionZero { addr: addr.clone() };
+    }
     if !answer.hidden_by.is_empty() && !answer.versions.is_empty() {
         return OpError::NoLocalVersion {
             addr: addr.clone(),

@@ -123,7 +123,7 @@ impl FindingKind {
             Self::Stray => Kind::new("stray", ExitCode::Difference, "an unknown file, a second copy of a package, or an archive that the tools read as another version").hint("delete it, or mirror the package with `provender mirror`"),
             Self::Unreadable => Kind::new("unreadable", ExitCode::Difference, "a document in the mirror cannot be read; `--fix` writes a new index, but never changes records").mended(),
             Self::HandEdited => Kind::new("hand-edited", ExitCode::Difference, "a lock file has a list of hashes that no tool would write").hint("compare the lock file with its last reviewed version; `provender lock` writes it as the tools do"),
-            Self::BadLock => Kind::new("bad-lock", ExitCode::Local, "a lock file cannot be parsed, or has an unresolved merge conflict").hint("after a merge conflict, keep one side, e.g. with `git checkout --ours FILE`, then run `provender lock` to complete it"),
+            Self::BadLock => Kind::new("bad-lock", ExitCode::Local, "a lock file cannot be parsed, or has an unresolved merge conflict").hint("`provender lock` repairs `constraints`; after a merge conflict, keep one side, e.g. with `git checkout --ours FILE`, then run `provender lock` to complete it"),
         }
     }
 

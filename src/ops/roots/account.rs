@@ -9,10 +9,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::address::{ProviderAddr, Tool};
+use crate::document::lock_file::OddConstraints;
 use crate::document::{LOCK_FILE_NAME, Locks, PackageId, ProviderLock};
 use crate::hash::{HashScheme, PackageHash};
-use crate::ops::error::for_all_roots;
-use crate::ops::roots::lock_file::{adopted, read_locks};
+use crate::ops::error::{VERB_OF_LOCK, for_all_roots};
+use crate::ops::roots::lock_file::{adopted, read_locks_with};
 use crate::ops::roots::selection::{Question, locked_version, select_versions};
 use crate::ops::{
     Action, LockedVersions, ModuleOutcome, OpError, PackageOutcome, Reporter, RootRequirements,
@@ -103,7 +104,13 @@ impl<'r> RootAccount<'r> {
             of_state.for_each(|(_, constraints)| *constraints = VersionConstraints::default());
         }
         let tool = root.module.tool;
-        let on_disk = read_locks(&root.module)?;
+        // `lock` writes the constraints anew, which repairs them.
+        let odd = if terms.verb == VERB_OF_LOCK {
+            OddConstraints::Accept
+        } else {
+            OddConstraints::Refuse
+        };
+        let on_disk = read_locks_with(&root.module, odd)?;
         let old = adopted(on_disk.clone(), tool, terms.reporter);
         for (addr, lock) in old.providers.iter().filter(|_| root.module.is_own) {
             root.source.policy().note_locked(addr, &lock.version, &lock.hashes);
@@ -246,10 +253,11 @@ impl<'r> RootAccount<'r> {
 
     /// The hashes that another process has added to the lock file, e.g. for other platforms.
     fn locked_meanwhile(&self) -> BTreeMap<ProviderAddr, Arc<ProviderLock>> {
-        let now = read_locks(&self.root.module).unwrap_or_else(|error| {
-            log::info!("cannot read the lock file again: {error}");
-            Locks::default()
-        });
+        let now =
+            read_locks_with(&self.root.module, OddConstraints::Accept).unwrap_or_else(|error| {
+                log::info!("cannot read the lock file again: {error}");
+                Locks::default()
+            });
         let mut now = now.providers;
         for (addr, lock) in &mut now {
             let old = self.on_disk.providers.get(addr).map_or(&[][..], |old| &old.hashes);

@@ -5,14 +5,22 @@ use std::path::Path;
 use crate::address::Tool;
 use crate::config::RootModule;
 use crate::disk::{self, Boundary, DiskError, RootedPath};
-use crate::document::lock_file::OtherBlocks;
+use crate::document::lock_file::{OddConstraints, OtherBlocks};
 use crate::document::{LOCK_FILE_NAME, Locks};
 use crate::ops::lock_text::LockText;
 use crate::ops::{Effect, OpError, Reporter};
 
 /// Reads the lock file of a root module. A missing file means no locks.
 pub(in crate::ops) fn read_locks(root: &RootModule) -> Result<Locks, OpError> {
-    read_lock_file(&root.dir.join(LOCK_FILE_NAME), Some(&root.repository), root.tool)
+    read_locks_with(root, OddConstraints::Refuse)
+}
+
+/// Like [`read_locks`], with a choice about `constraints`.
+pub(in crate::ops) fn read_locks_with(
+    root: &RootModule,
+    odd: OddConstraints,
+) -> Result<Locks, OpError> {
+    read(&root.dir.join(LOCK_FILE_NAME), Some(&root.repository), root.tool, odd)
 }
 
 pub(in crate::ops) fn read_lock_file(
@@ -20,10 +28,19 @@ pub(in crate::ops) fn read_lock_file(
     within: Option<&Boundary>,
     tool: Tool,
 ) -> Result<Locks, OpError> {
+    read(path, within, tool, OddConstraints::Refuse)
+}
+
+fn read(
+    path: &Path,
+    within: Option<&Boundary>,
+    tool: Tool,
+    odd: OddConstraints,
+) -> Result<Locks, OpError> {
     let Some(file) = LockText::read(path, within)? else {
         return Ok(Locks::default());
     };
-    let mut locks = match Locks::parse(&file.text, tool) {
+    let mut locks = match Locks::parse_with(&file.text, tool, odd) {
         Ok(locks) => locks,
         Err(source) => {
             return Err(file.invalid(path, OpError::Lock { path: path.to_owned(), source }));
