@@ -41,6 +41,7 @@ mod commands {
     mod forged_output;
     #[cfg(unix)]
     mod git_hostile;
+    mod hints;
     mod hostile_packages;
     #[cfg(unix)]
     mod hostile_repository;
@@ -55,6 +56,9 @@ mod commands {
     mod install_root;
     mod interruption;
     mod key_trust;
+    mod line_ends;
+    #[cfg(unix)]
+    mod linked_configuration;
     mod list;
     mod lock;
     mod login;
@@ -105,6 +109,7 @@ mod commands {
     mod planted_secrets;
     mod plugin_cache;
     mod plugin_cache_lock;
+    mod plugin_dir;
     #[cfg(unix)]
     mod project_file;
     #[cfg(unix)]

@@ -54,8 +54,7 @@ pub struct InstallArgs {
     ///
     /// A root module is a directory with a lock file, or with configuration that has a `backend` or
     /// `cloud` block or that no module outside of it calls as a local module. Hidden directories
-    /// and links to directories are skipped. With `--locked`, it is an error if configuration can
-    /// only be reached by a link. If one root module fails, the others are still installed.
+    /// and links to directories are skipped. If one root module fails, the others are still installed.
     #[arg(long, conflicts_with = "addresses")]
     pub recursive: bool,
 

@@ -15,8 +15,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
+use std::fs;
 use std::path::{Component, Path, PathBuf};
-use std::{fs, io};
 
 use crate::address::{DirPattern, Tool};
 use crate::config::scan::LocalCalls;

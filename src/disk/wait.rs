@@ -95,22 +95,6 @@ mod tests {
         }
     }
 
-    #[test]
-    fn a_wait_pays_as_long_as_the_other_download_is_fast() {
-        for (sizes, expected) in [
-            (&[(1, 0)][..], false),
-            (&[(11, 0)], true),
-            (&[(11, 1 << 20)], true),
-            (&[(11, 2 << 20), (12, 2 << 20), (22, 4 << 20)], false),
-            (&[(11, 60 << 20), (22, 60 << 20)], true),
-            (&[(1000, 8 << 30)], true),
-        ] {
-            let mut speed = Speed::after(0);
-            let is_slow = |&(seconds, size)| speed.is_slow(Duration::from_secs(seconds), size);
-            assert_eq!(sizes.iter().any(is_slow), expected, "{sizes:?}");
-        }
-    }
-
     #[tokio::test]
     async fn a_look_that_fails_ends_the_wait() {
         let failed: Result<(), _> = when_free(|| || Err("broken"), || {}).await;

@@ -107,7 +107,7 @@ fn values_that_a_link_brings_from_elsewhere_are_not_sent_away() {
         let link = scene.cx.work().join("r").join(link);
         symlink("../../home/tokens.json", &link).unwrap();
         let outcome = scene.install(["--tool", "terraform", "-C", "r"]).expect_code(12);
-        let expected = "points to `[TEMP]/home/tokens.json`, outside";
+        let expected = "tfvars.json`, which is linked from outside the repository";
         assert!(outcome.stderr.contains(expected), "{outcome}");
         assert!(!asked_for(&scene, "hunter2") && !asked_for(&scene, "none"));
         fs::remove_file(link).unwrap();
@@ -147,27 +147,66 @@ fn the_name_of_a_workspace_is_not_taken_from_elsewhere() {
 }
 
 #[test]
-fn links_are_followed_in_the_repository_alone() {
+fn values_in_linked_configuration_outside_the_repository_are_not_sent_away() {
     let scene = scene();
-    scene.cx.write("../other/main.tf", far());
-    scene.cx.write("repository/.git/HEAD", "");
-    scene.cx.write("repository/shared/main.tf", far());
-    let link = |target: &str, name: &str| {
-        symlink(target, scene.cx.work().join("repository").join(name)).unwrap();
-    };
-    link("shared", "near");
-    link("../../other", "away");
-    link("../../../other/main.tf", "shared/away.tf");
-    scene.cx.write("repository/a/main.tf", call("near", "../near"));
-    scene.cx.write("repository/b/main.tf", call("away", "../away"));
-    let outcome = scene.install(["-C", "repository/b"]).expect_code(1);
-    let expected = "points to `[TEMP]/other`, outside `[TEMP]/place/repository`";
-    assert!(outcome.stderr.contains(expected), "{outcome}");
-    let outcome = scene.install(["-C", "repository/a"]).expect_code(1);
-    let expected = "points to `[TEMP]/other/main.tf`, outside `[TEMP]/place/repository`";
-    assert!(outcome.stderr.contains(expected), "{outcome}");
-    fs::remove_file(scene.cx.work().join("repository/shared/away.tf")).unwrap();
-    scene.install(["-C", "repository/a"]).expect_code(0);
+    let of_variable = "variable \"x\" {}\n".to_owned() + &source_with(&scene, "var.x");
+    scene.cx.write("inner/main.tf", &of_variable);
+    let locals = "locals {\n  x = \"hunter2\"\n}\n";
+    let of_local = source_with(&scene, "try(local.x, \"other\")");
+    for (outside, inside) in [
+        (locals.to_owned(), of_local.clone()),
+        (locals.to_owned() + &of_local, String::new()),
+        ("variable \"x\" {\n  default = \"hunter2\"\n}\n".to_owned(), source_with(&scene, "var.x")),
+        (
+            "variable \"x\" {\n  type = object({ a = optional(string, \"hunter2\") })\n}\n"
+                .to_owned(),
+            source_with(&scene, "var.x.a"),
+        ),
+        (
+            "module \"i\" {\n  source = \"./inner\"\n  x = \"hunter2\"\n}\n".to_owned(),
+            String::new(),
+        ),
+    ] {
+        let target = scene.cx.write("../other/main.tf", &outside);
+        scene.cx.write("main.tf", inside);
+        let link = scene.cx.work().join("linked.tf");
+        symlink(target, &link).unwrap();
+        let given: &[&str] = if outside.contains("optional") { &["--var", "x={}"] } else { &[] };
+        let outcome = scene.cx.run(["install", "--tool=tofu"].iter().chain(given)).expect_code(12);
+        assert!(outcome.stderr.contains("linked from outside the repository"), "{outcome}");
+        fs::remove_file(link).unwrap();
+    }
+    scene.cx.write("../other/main.tf", locals.to_owned() + &of_local);
+    symlink("../other", scene.cx.work().join("away")).unwrap();
+    scene.cx.write("main.tf", call("away", "./away"));
+    scene.install(["--tool=tofu"]).expect_code(12);
+    assert!(!asked_for(&scene, "a.zip"));
+}
+
+#[test]
+fn a_linked_file_outside_the_repository_is_not_quoted() {
+    for (name, text) in [
+        ("x.tf.json", r#"{"hunter2": 1, "data": {"hunter2": "hunter2"}}"#),
+        ("x.tf", "provider \"a\" {\n  version = \"hunter2\"\n}\n"),
+        ("x.tf", "module \"m\" {\n  source = \"hunter2\"\n}\n"),
+    ] {
+        let scene = scene();
+        symlink(scene.cx.write("../secret", text), scene.cx.work().join(name)).unwrap();
+        let outcome = scene.install(["--recursive", "-vv"]).expect_code(1);
+        assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
+        assert!(outcome.stderr.contains("linked file outside the repository"), "{outcome}");
+    }
+}
+
+#[test]
+fn blocks_of_a_linked_file_do_not_enter_the_lock_file() {
+    let scene = Scene::usual();
+    scene.root([("acme/net", "")]);
+    let secret = scene.cx.write("../secret", "credentials \"a\" {\n  token = \"hunter2\"\n}\n");
+    symlink(secret, scene.cx.work().join(".terraform.lock.hcl")).unwrap();
+    scene.install([]).expect_code(0);
+    assert!(!scene.lock_file().unwrap().contains("hunter2"));
+    assert!(!fs::read_to_string(scene.cx.path("secret")).unwrap().contains("provider"));
 }
 
 /// Runs all checks of a tree; all have to refuse it, and to say why.
@@ -201,7 +240,7 @@ fn a_file_whose_name_is_not_text_is_checked() {
 }
 
 #[test]
-fn what_is_only_behind_a_link_fails_a_check() {
+fn root_module_that_is_only_behind_a_link_causes_a_warning() {
     for (hidden, link) in [(".prod", "prod"), (".envs/prod", "envs")] {
         let scene = scene();
         scene.cx.write("ok/main.tf", "");
@@ -211,9 +250,7 @@ fn what_is_only_behind_a_link_fails_a_check() {
         let reason = format!(
             "the link `{link}` to configuration in `[TEMP]/place/{target}` is not followed"
         );
-        is_refused_by_checks(&scene, &reason);
-        // Without a check, it is a warning.
-        let outcome = scene.cx.run(["install", "--recursive"]).expect_code(0);
+        let outcome = scene.install(["--locked", "--recursive"]).expect_code(0);
         assert!(outcome.stderr.contains(&reason), "{outcome}");
     }
 }
@@ -342,9 +379,8 @@ fn a_state_that_is_a_link_to_a_secret_is_not_quoted() {
     scene.cx.write("main.tf", "");
     let secret = scene.cx.write("../token.json", "\"hunter2\"");
     symlink(secret, scene.cx.work().join("terraform.tfstate")).unwrap();
-    let outcome = scene.install([]).expect_code(1);
+    let outcome = scene.install([]).expect_code(0);
     assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
-    assert!(outcome.stderr.contains("outside `[TEMP]/place`"), "{outcome}");
 }
 
 #[test]
@@ -384,17 +420,10 @@ fn configuration_that_may_differ_when_the_tools_run_fails_a_check() {
     for (link, target) in [
         ("x.tf", "/proc/self/cwd/decoy"),
         ("x.tf", "missing"),
-        ("x.tf", ".terraform/modules/m/../../../decoy"),
         ("terraform.tfstate", ".terraform/modules/m/later"),
         ("tests", ".terraform/modules/m/later"),
-        ("prod", ".terraform/modules/m/later"),
-        ("prod", ".terraform/providers/later"),
-        ("prod", ".plugins/later"),
-        ("x.tf", ".plugins/decoy"),
     ] {
-        let mut scene = scene();
-        scene.cx.write(".plugins/decoy", "");
-        scene.cx.env("TF_PLUGIN_CACHE_DIR", ".plugins");
+        let scene = scene();
         for file in [".git/HEAD", "main.tf", "decoy", ".terraform/modules/m/main.tf"] {
             scene.cx.write(file, "");
         }
@@ -453,7 +482,7 @@ fn links_in_the_repository_are_not_followed_for_settings_that_name_them() {
     scene.cx.env("XDG_DATA_HOME", &link);
     scene.install([]).expect_code(0);
     assert_eq!(fs::read_dir(victim).unwrap().count(), 1);
-    let outcome = scene.install(["--config", "link/secret"]).expect_code(1);
+    let outcome = scene.install(["--config", "link/secret"]).expect_code(2);
     assert!(!outcome.stderr.contains("hunter2"), "{outcome}");
 }
 

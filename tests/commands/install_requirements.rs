@@ -203,3 +203,21 @@ fn builtin_provider_is_never_asked_for() {
     scene.install([]).expect_code(0);
     assert_eq!(scene.registry.request_lines(), [""; 0]);
 }
+
+#[test]
+fn locked_prerelease_stays_if_only_the_state_needs_it() {
+    let scene = Scene::of([ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0-rc1")]);
+    scene.root([("acme/net", "2.0.0-rc1")]);
+    scene.install([]).expect_code(0);
+    let lock = scene.lock_file();
+    scene.cx.write("main.tf", "");
+    let provider = format!("provider[\"{HOST}/acme/net\"]");
+    let state = json!({"version": 4, "resources": [{"provider": provider}]});
+    scene.cx.write("terraform.tfstate", state.to_string());
+    for command in ["install", "install --locked", "lock --check", "verify"] {
+        scene.cx.run(command.split(' ')).expect_code(0);
+        assert_eq!(scene.lock_file(), lock, "{command}");
+    }
+    scene.install(["--upgrade"]).expect_code(0);
+    assert!(scene.lock_file().unwrap().contains("\"1.0.0\""));
+}

@@ -194,3 +194,11 @@ fn variable_that_the_tools_would_use_is_not_ignored_for_its_bytes() {
         );
     }
 }
+
+#[test]
+fn tofu_knows_the_current_directory() {
+    for path in ["path.cwd", "abspath(path.root)"] {
+        let scene = chooser("", &format!("./${{basename({path}) == \"place\" ? \"a\" : \"b\"}}"));
+        assert_eq!(chosen(&scene, ["--tool", "tofu"]), "a", "{path}");
+    }
+}

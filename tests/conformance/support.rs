@@ -7,6 +7,9 @@ use serde_json::Value;
 
 use crate::support::vectors;
 
+/// The cases in which `provender` differs from the tools on purpose: file, case and reason.
+const DELIBERATE: &[(&str, &str, &str)] = &[];
+
 /// The outcome of one vector file. [`Report::finish`] prints and asserts it.
 pub(super) struct Report {
     file: &'static str,
@@ -23,9 +26,13 @@ impl Report {
 
     /// Records a case that was run; an error says what was got and what was expected.
     pub(super) fn case(&mut self, name: &str, outcome: Result<(), String>) {
+        let deliberate = DELIBERATE.iter().find(|it| (it.0, it.1) == (self.file, name));
         self.run += 1;
-        if let Err(difference) = outcome {
-            self.failed.push(format!("{name}: {difference}"));
+        match (outcome, deliberate) {
+            (Ok(()), None) => {}
+            (Ok(()), Some(_)) => self.failed.push(format!("{name}: no longer differs")),
+            (Err(_), Some((.., reason))) => println!("{}: {name} differs: {reason}", self.file),
+            (Err(difference), None) => self.failed.push(format!("{name}: {difference}")),
         }
     }
 

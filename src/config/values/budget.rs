@@ -38,7 +38,7 @@ impl Budget {
         self.charge(8 * STEP + path.len().saturating_mul(path.len()) / 16)
     }
 
-    fn spent(&self) -> usize {
+    pub(crate) fn spent(&self) -> usize {
         self.spent.get()
     }
 }
