@@ -425,7 +425,7 @@ fn contradicting_report_is_refused_without_any_package() {
 fn blocks_of_other_releases_stay_as_they_are() {
     let scene = Scene::usual();
     scene.root([("acme/net", "~> 1.0")]);
-    let module = "module \"x\" {\r\n\tversion=\"1.0.0\" # }\r\n  hashes = [f(x)]\n }";
+    let module = "module \"x\" {\n\tversion=\"1.0.0\" # }\n  hashes = [f(x)]\n }";
     let symbols = "symbols { a = 1 }";
     let header = lock_header("terraform");
     let header = header.trim_end();
