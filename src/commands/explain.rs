@@ -75,7 +75,7 @@ impl ExplainArgs {
 fn asked(link: &ChainLink, provider_host: &Hostname) -> Option<Asked> {
     let registry = || Some(Asked { host: provider_host.clone(), is_discovered: true });
     match &link.rule {
-        ServingRule::Every => None,
+        ServingRule::Every | ServingRule::PluginDir => None,
         ServingRule::NotIn(_) => registry(),
         ServingRule::Patterns(method) => match &method.kind {
             MethodKind::Direct => registry(),

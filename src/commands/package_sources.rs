@@ -276,7 +276,7 @@ impl PackageSources {
         const VARIABLES: &str = "`TF_CLI_ARGS` or `TF_CLI_ARGS_init`";
         let link = |dir: &PathBuf| ChainLink {
             name: format!("`-plugin-dir={}` in {VARIABLES}", dir.display()),
-            rule: ServingRule::Every,
+            rule: ServingRule::PluginDir,
             source: self.directory(self.dir.join(dir), LayoutUse::Any),
             owner: Owner::Chosen,
         };

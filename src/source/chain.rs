@@ -35,6 +35,8 @@ pub enum ServingRule {
     /// Those selected by the patterns of a configured method.
     Patterns(InstallationMethod),
     Every,
+    /// All of them, in a directory of `-plugin-dir`.
+    PluginDir,
     /// Those without any package in these implied local mirrors.
     NotIn(Vec<PathBuf>),
 }
@@ -171,6 +173,9 @@ impl ServingRule {
             Self::Every => {
                 Service { is_served: true, reason: "it serves every provider".to_owned() }
             }
+            Self::PluginDir => {
+                Service { is_served: true, reason: "it replaces all other methods".to_owned() }
+            }
             Self::NotIn(dirs) => not_in(dirs, addr).await,
         }
     }
@@ -270,8 +275,10 @@ fn the_one(
     if absences.iter().any(is_offline) {
         return Ok(SourceError::Offline);
     }
+    // Only the name of the method shows that a variable keeps the registry from being asked.
+    let is_plain = matches!(serving, [link] if !matches!(link.rule, ServingRule::PluginDir));
     match absences.pop() {
-        Some(only) if serving.len() == 1 => Ok(only),
+        Some(only) if is_plain => Ok(only),
         last => {
             absences.extend(last);
             Err(absences)
@@ -311,7 +318,7 @@ impl Source for SourceChain {
     fn could_prove(&self, id: &PackageId, verdict: &Verdict, voucher: &Voucher) -> bool {
         let may_serve = |link: &&ChainLink| match &link.rule {
             ServingRule::Patterns(method) => method.serves(&id.addr),
-            ServingRule::Every | ServingRule::NotIn(_) => true,
+            ServingRule::Every | ServingRule::PluginDir | ServingRule::NotIn(_) => true,
         };
         let mut links = self.links.iter().filter(may_serve);
         links.any(|link| link.source.could_prove(id, verdict, voucher))

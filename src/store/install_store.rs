@@ -156,7 +156,11 @@ impl InstallStore {
     ) -> Result<InstalledPackage, StoreError> {
         let staged = self.staging(package.id())?;
         let h1 = package.h1().clone();
+        // With `-plugin-dir=.terraform/providers`, a link would replace its own target.
+        let parent = |dir: &Path| dir.parent().and_then(|it| disk::real_path(it).ok());
+        let is_installed = parent(package.path()) == parent(&self.dir(package.id()));
         let is_linked = self.links == Links::Made
+            && !is_installed
             && !package.is_shared()
             && disk::link_to_dir(package.path(), &staged.path().join(LINK)).is_ok();
         if is_linked {

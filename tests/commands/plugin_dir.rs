@@ -40,3 +40,17 @@ fn relative_plugin_directory_starts_from_each_root_module() {
         assert!(scene.cx.read(&format!("{root}/.terraform.lock.hcl")).contains(version));
     }
 }
+
+#[test]
+fn installed_providers_can_be_the_plugin_directory() {
+    let mut scene = Scene::usual();
+    scene.root([("acme/net", "")]);
+    scene.install([]).expect_code(0);
+    std::fs::remove_file(scene.cx.work().join(".terraform.lock.hcl")).unwrap();
+    scene.cx.env("TF_CLI_ARGS_init", "-plugin-dir=.terraform/providers");
+    scene.install([]).expect_code(0);
+    scene.run(["verify"]).expect_code(0);
+    scene.root([("acme/dns", "")]);
+    let outcome = scene.install([]).expect_code(12);
+    assert!(outcome.stderr.contains("searched: `-plugin-dir=.terraform/providers`"), "{outcome}");
+}
