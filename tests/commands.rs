@@ -43,6 +43,7 @@ mod commands {
     mod git_hostile;
     #[cfg(unix)]
     mod git_settings;
+    mod hints;
     mod hostile_packages;
     #[cfg(unix)]
     mod hostile_repository;
@@ -60,6 +61,9 @@ mod commands {
     mod key_trust;
     #[cfg(unix)]
     mod large_packages;
+    mod line_ends;
+    #[cfg(unix)]
+    mod linked_configuration;
     mod list;
     mod lock;
     mod login;
@@ -110,6 +114,7 @@ mod commands {
     mod planted_secrets;
     mod plugin_cache;
     mod plugin_cache_lock;
+    mod plugin_dir;
     #[cfg(unix)]
     mod project_file;
     #[cfg(unix)]

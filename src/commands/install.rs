@@ -54,8 +54,7 @@ pub struct InstallArgs {
     ///
     /// A root module is a directory with a lock file, or with configuration that has a `backend` or
     /// `cloud` block or that no module outside of it calls as a local module. Hidden directories
-    /// and links to directories are skipped. With `--locked`, it is an error if configuration can
-    /// only be reached by a link. If one root module fails, the others are still installed.
+    /// and links to directories are skipped. If one root module fails, the others are still installed.
     #[arg(long, conflicts_with = "addresses")]
     pub recursive: bool,
 
@@ -103,21 +102,25 @@ impl InstallArgs {
         let found =
             Roots::find(context, self.recursive, purpose, self.source(PackagesFrom::Methods))
                 .await?;
-        let request = InstallTreeRequest {
-            roots: found.sourced(context),
-            platform,
-            lock_mode: self.lock_mode(),
-            jobs: context.jobs,
-            kinds: Kinds::of_flags(self.providers_only, self.modules_only),
-        };
         let reporter = context.reporter();
         let cache = context.cache_to_fill();
         let network = found.any_network();
         let fetcher = network.fetcher(&reporter, cache.as_ref());
-        let mut results = install_tree(&fetcher, &request).await;
+        let (mut roots, mut results) = (Vec::new(), Vec::new());
+        for group in found.groups(context) {
+            let request = InstallTreeRequest {
+                roots: group,
+                platform: platform.clone(),
+                lock_mode: self.lock_mode(),
+                jobs: context.jobs,
+                kinds: Kinds::of_flags(self.providers_only, self.modules_only),
+            };
+            results.extend(install_tree(&fetcher, &request).await);
+            roots.extend(request.roots);
+        }
         drop(reporter);
         if self.recursive {
-            let tree = TreeSummary::of("install", &request.roots, results);
+            let tree = TreeSummary::of("install", &roots, results);
             return Ok(report_tree(context, "install", &tree));
         }
         Ok(report(context, "install", &results.remove(0)?))

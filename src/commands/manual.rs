@@ -167,7 +167,8 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     ),
     (
         "TF_CLI_ARGS, TF_CLI_ARGS_init",
-        "Arguments for the tools. `-var` and `-var-file` work like `TF_VAR_*`; other arguments are ignored.",
+        "Arguments for the tools. `-var` and `-var-file` work like `TF_VAR_*`. With `-plugin-dir`, `install` \
+         takes providers only from these directories. Other arguments are ignored.",
     ),
     (
         "GIT_SSH_COMMAND",
@@ -190,10 +191,6 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "PROVENDER_STALL_TIMEOUT",
         "Seconds without any data after which a connection is closed. `git` may take ten times as long \
          for a small repository. Default 30. Must be a whole number above 0.",
-    ),
-    (
-        "PROVENDER_MEMORY_LIMIT",
-        "The memory in MiB at which a run stops with an error, on Linux. Default 4096. Must be a whole number above 0.",
     ),
     ("PROVENDER_TRUST_FILENAMES", "If `1` or `true`, same as `--trust-filenames`."),
     (

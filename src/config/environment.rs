@@ -17,6 +17,9 @@ pub const TERRAFORM_CONFIG: &str = "TERRAFORM_CONFIG";
 /// The user's home directory. Ignored if empty.
 pub const HOME: &str = "HOME";
 
+/// The current directory as the shell spells it, with its links. Ignored if it is another directory.
+pub const PWD: &str = "PWD";
+
 /// The base of configuration directories, used by `tofu`. Ignored if empty.
 pub const XDG_CONFIG_HOME: &str = "XDG_CONFIG_HOME";
 
@@ -85,9 +88,6 @@ pub const TF_PROVIDER_DOWNLOAD_RETRY: &str = "TF_PROVIDER_DOWNLOAD_RETRY";
 
 /// Seconds without any data after which a transfer is stopped. Only positive integers are accepted.
 pub const PROVENDER_STALL_TIMEOUT: &str = "PROVENDER_STALL_TIMEOUT";
-
-/// The memory that a run may use, in MiB. Only positive integers are accepted.
-pub const PROVENDER_MEMORY_LIMIT: &str = "PROVENDER_MEMORY_LIMIT";
 
 /// The root module's data directory, instead of `.terraform`. Ignored if empty.
 pub const TF_DATA_DIR: &str = "TF_DATA_DIR";

@@ -27,7 +27,7 @@ pub use aws_profile::{is_region, variables_of_aws_profile, variables_of_named_pr
 pub use checkout::{Checkout, place_in_repository};
 pub use cli_config::{CliConfig, HostServices, ServiceValue};
 pub use environment::Environment;
-pub use given_variables::GivenVariable;
+pub use given_variables::{GivenVariable, plugin_dirs};
 pub use implied_mirrors::implied_mirror_dirs;
 pub use module_problem::{CallPlace, ModuleFailure, ModuleProblem};
 pub use module_request::{ModuleRequest, ModuleRequestError};
@@ -39,7 +39,7 @@ pub use root_module::{RootModule, data_dir};
 pub use root_modules::{FoundRootModule, FoundRootModules, RootModuleSearch, find_root_modules};
 pub use root_modules_error::{RootModulesError, SkippedDirectory};
 pub use scan::{CallSource, ModuleCall, ModuleKind, ModuleScan, ScanError, scan_module};
-pub use settings::{Patience, invalid_number, memory_limit};
+pub use settings::{Patience, invalid_number};
 pub use state::{StateAddresses, StateError, StateProviders, providers_in_state, state_files};
 pub use tool_choice::{ChosenBy, ToolChoice};
 pub use user_dirs::{default_cache_dir, home_dir, temp_dir, user_data_dir};

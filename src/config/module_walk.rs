@@ -11,15 +11,15 @@
 //!   that are only called by tests may call the root module, because only the root module's tests
 //!   are read.
 //! - *Circles that change their source in each round*, and trees that double at each level: refused
-//!   beyond [`MAX_DEPTH`] levels and [`MAX_MODULES`] modules. The values passed between modules are
-//!   limited too, and each directory is read only once, however often it is called.
+//!   beyond [`MAX_DEPTH`] levels and [`MAX_MODULES`] modules. Each directory is read
+//!   only once, however often it is called.
 //! - *A downloaded module that calls directories beside its package*, by name or through a link, to
 //!   have them read: refused if the package is known ([`ModuleWalk::place`]).
 //! - *A call with the whole disk as its package, `/.//DIR`, whose module can then read every file*:
 //!   modules on the user's disk can only read files in the repository.
 //! - *A link that leaves a package on the disk*, and so leads elsewhere in the tools' copy: refused.
-//! - *A link in the user's repository that leads out of it*: refused. As in the tools, the source
-//!   itself may be a path that leads out.
+//! - *A link in the user's repository that leads out of it*: followed, but the values in the files
+//!   there are unknown (promise 5).
 //! - *Calls whose packages would replace each other or other files*: only a [`CallKey`] gets a
 //!   directory, and each directory belongs to one call.
 //! - *Hostile configuration*: read by [`scan`](crate::config::scan), which has its own limits.
@@ -94,6 +94,8 @@ pub type PlacedModule = (Option<PathBuf>, String, Option<ModuleVersion>);
 #[derive(Debug)]
 pub struct ModuleWalk {
     root_dir: PathBuf,
+    /// The same directory, as expressions see it.
+    working_dir: PathBuf,
     tool: Tool,
     workspace: Result<String, Withheld>,
     /// The repository of the user's own modules.
@@ -122,6 +124,8 @@ struct Ready {
     /// The package that it was downloaded with. Nothing in it may lead out of the package.
     package: Option<Boundary>,
     dir: String,
+    /// See [`Ancestor::is_outside`].
+    is_outside: bool,
     /// The source and constraint as written, or `None` for a local module.
     call: Option<String>,
     place: CallPlace,
@@ -142,15 +146,15 @@ impl ModuleWalk {
     pub fn start(root: &RootModule, inputs: &Inputs) -> Result<Self, ScanError> {
         let mut walk = Self {
             root_dir: root.dir.clone(),
+            working_dir: inputs.files.base.clone(),
             workspace: inputs.workspace.clone(),
             repository: Some(root.repository.clone()),
             ignores_case: disk::ignores_case(&root.dir),
             ..Self::of_calls(root.tool)
         };
-        let (within, bytes) = (walk.own_boundary("."), &walk.reader.bytes);
-        let parsed =
-            ParsedModule::read(&root.dir, within.as_ref(), root.tool, ModuleKind::Root, bytes)?;
-        let scan = parsed.scan(inputs, bytes)?;
+        let within = walk.own_boundary(".");
+        let parsed = ParsedModule::read(&root.dir, within.as_ref(), root.tool, ModuleKind::Root)?;
+        let scan = parsed.scan(inputs)?;
         walk.calls = parsed.call_count();
         let is_own = root.is_own;
         let package = within.filter(|_| !is_own);
@@ -164,6 +168,7 @@ impl ModuleWalk {
     pub fn of_calls(tool: Tool) -> Self {
         Self {
             root_dir: PathBuf::new(),
+            working_dir: PathBuf::new(),
             tool,
             workspace: Inputs::of_root().workspace,
             repository: None,
@@ -208,7 +213,7 @@ impl ModuleWalk {
         version: Option<ModuleVersion>,
     ) {
         let package = package.map(|package| Boundary::of_package(&self.root_dir.join(package)));
-        let package = package.or_else(|| self.repository.clone());
+        let package = package.or_else(|| self.repository.clone().map(Boundary::confined));
         let Some(Waiting { call, arguments, above }) = self.waiting.remove(key) else {
             return;
         };
@@ -219,6 +224,7 @@ impl ModuleWalk {
             version,
             package,
             dir: dir.into(),
+            is_outside: false,
             place: call.place,
             arguments,
             above,
@@ -310,8 +316,7 @@ impl ModuleWalk {
                 Err(problem) => self.fail(&ready.key, &ready.place, problem),
             }
         }
-        let bytes = &self.reader.bytes;
-        let scans = in_parallel(&admitted, |(module, inputs, ..)| module.scan(inputs, bytes));
+        let scans = in_parallel(&admitted, |(module, inputs, ..)| module.scan(inputs));
         for ((_, _, ready, above), scan) in admitted.into_iter().zip(scans) {
             match scan {
                 Ok(scan) => self.enter(ready, &above, scan),
@@ -331,12 +336,15 @@ impl ModuleWalk {
         if self.calls > MAX_MODULES {
             return Err(ModuleProblem::TooMany(MAX_MODULES));
         }
-        self.reader.check_size()
+        Ok(())
     }
 
     /// The boundary for reading a module: its package, or the repository if the module is on the
     /// user's disk, where any directory can be declared a package.
     fn boundary(&self, ready: &Ready, above: &Ancestor) -> Option<Boundary> {
+        if above.is_outside {
+            return self.repository.clone();
+        }
         if above.is_own {
             return Some(self.own_boundary(&ready.dir)?.in_package_of(ready.package.as_ref()));
         }
@@ -357,7 +365,7 @@ impl ModuleWalk {
         let repository = self.repository.as_ref()?;
         let dir = self.root_dir.join(dir);
         let is_inside = !matches!(repository.resolve(&dir), Err(BoundaryError::Outside { .. }));
-        let elsewhere = || Boundary::of(&dir).like(repository.clone());
+        let elsewhere = || Boundary::of_checkout(&dir).like(repository.clone());
         Some(if is_inside { repository.clone() } else { elsewhere() })
     }
 
@@ -367,7 +375,7 @@ impl ModuleWalk {
             unread: None,
             module_path: ready.dir.clone(),
             workspace: self.workspace.clone(),
-            files: Files { base: self.root_dir.clone(), within: self.boundary(ready, above) },
+            files: Files { base: self.working_dir.clone(), within: self.boundary(ready, above) },
         }
     }
 
@@ -422,13 +430,14 @@ impl ModuleWalk {
     ) -> Result<(), ModuleProblem> {
         let (source, constraints) = parse_call(call, self.tool)?;
         if let ModuleSource::Local(path) = &source {
-            let dir = self.local_dir(above, path)?;
+            let joined = clean_path(&format!("{}/{path}", above.dir));
             self.ready.push(Ready {
                 key: key.clone(),
                 source: Some(source),
                 version: None,
                 package: above.package.clone(),
-                dir,
+                dir: self.local_dir(above, &joined)?,
+                is_outside: above.is_outside || self.is_linked_outside(above, &joined),
                 call: None,
                 place: place.clone(),
                 arguments: call.arguments.clone(),
@@ -452,12 +461,10 @@ impl ModuleWalk {
     }
 
     /// The directory of a local module with links resolved, as the tools record it.
-    fn local_dir(&self, caller: &Ancestor, path: &str) -> Result<String, ModuleProblem> {
-        let joined = clean_path(&format!("{}/{path}", caller.dir));
-        let dir = self.root_dir.join(&joined);
+    fn local_dir(&self, caller: &Ancestor, joined: &str) -> Result<String, ModuleProblem> {
+        let dir = self.root_dir.join(joined);
         let real = disk::real_path(&dir).ok().filter(|it| it.is_dir());
-        let resolved = real.and_then(|_| disk::resolve_links(&self.root_dir, &joined).ok());
-        let Some(resolved) = resolved else {
+        let (Some(real), Ok(resolved)) = (real, disk::resolve_links(&self.root_dir, joined)) else {
             return Err(ModuleProblem::NoDirectory { dir });
         };
         if let Some(package) = &caller.package {
@@ -467,15 +474,18 @@ impl ModuleWalk {
                 Err(_) => Err(ModuleProblem::OutsidePackage { dir }),
             };
         }
-        let repository = self.repository.as_ref();
-        let repository = repository.filter(|it| it.names(&self.root_dir, &joined));
-        match repository.map(|it| it.resolve(&dir)) {
-            Some(Err(source)) => Err(ModuleProblem::Link { dir, source }),
-            Some(Ok(real)) if repository.is_some_and(|it| it.is_replaceable(&real)) => {
-                Err(ModuleProblem::Installed { dir })
-            }
-            Some(Ok(_)) | None => Ok(resolved),
+        if self.repository.as_ref().is_some_and(|it| it.is_replaceable(&real)) {
+            return Err(ModuleProblem::Installed { dir });
         }
+        Ok(resolved)
+    }
+
+    /// Whether the path of a local module is in the repository, but a link leads out of it.
+    fn is_linked_outside(&self, caller: &Ancestor, joined: &str) -> bool {
+        let repository = self.repository.as_ref().filter(|_| caller.package.is_none());
+        repository.is_some_and(|it| {
+            it.names(&self.root_dir, joined) && it.resolve(&self.root_dir.join(joined)).is_err()
+        })
     }
 }
 
@@ -517,13 +527,14 @@ fn parse_call(
             return Err(ModuleProblem::Value { problem, tool });
         }
     };
-    match &call.version {
-        Some(version) => Ok((
-            ModuleSource::parse_versioned(text, tool)?,
-            Some(version.parse::<ModuleConstraints>()?),
-        )),
-        None => Ok((ModuleSource::parse(text, tool)?, None)),
-    }
+    let source = match call.version {
+        Some(_) => ModuleSource::parse_versioned(text, tool),
+        None => ModuleSource::parse(text, tool),
+    };
+    let invalid = |error| {
+        if call.is_outside { ModuleProblem::InvalidOutside } else { ModuleProblem::Source(error) }
+    };
+    Ok((source.map_err(invalid)?, call.version.as_deref().map(str::parse).transpose()?))
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
 use crate::address::{Platform, Tool};
-use crate::config::checkout::{own_repository, repository};
+use crate::config::checkout::repository;
 use crate::config::clean_dir::clean_dir;
 use crate::config::static_files::{add_values_of_files, add_values_of_named_file};
 use crate::config::values::{Files, Given, Inputs, Withheld};
@@ -27,6 +27,8 @@ const DATA_DIR: &str = ".terraform";
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RootModule {
     pub dir: PathBuf,
+    /// The absolute path of `dir`, as a tool that runs there sees it.
+    working_dir: PathBuf,
     /// `.terraform`, or the directory in `TF_DATA_DIR`.
     pub data_dir: RootedPath,
     pub tool: Tool,
@@ -71,11 +73,12 @@ impl RootModule {
             Some((name.to_owned(), value.to_owned()))
         });
         let home = home_dir(environment);
-        let found = own_repository(&dir, home.as_deref());
+        let found = repository(&dir, home.as_deref());
         let data_dir = data_dir_of(&dir, repository(&dir, None).as_deref(), environment);
-        let repository = Boundary::of(found.as_deref().unwrap_or(&dir));
+        let repository = Boundary::of_checkout(found.as_deref().unwrap_or(&dir));
         let repository = repository.without(closed_data_dirs(&dir, &data_dir, environment));
         let root = Self {
+            working_dir: working_dir(&dir, environment),
             repository,
             is_own: true,
             is_in_repository: found.is_some(),
@@ -136,7 +139,7 @@ impl RootModule {
     #[must_use]
     pub fn below(mut self, top: &Path, home: Option<&Path>) -> Self {
         if !self.is_in_repository {
-            let above = Boundary::of(top);
+            let above = Boundary::of_checkout(top);
             let has_home = home.is_some_and(|home| above.resolve(home).is_ok());
             if !has_home && top.parent().is_some() && above.resolve(&self.dir).is_ok() {
                 self.repository = above.like(self.repository);
@@ -173,7 +176,8 @@ impl RootModule {
             (Some(_), GivenUse::Nothing) => Err(of_environment(environment::TF_WORKSPACE)),
             (None, _) | (_, GivenUse::Sources) => self.workspace(),
         };
-        inputs.files = Files { base: self.dir.clone(), within: Some(self.repository.clone()) };
+        inputs.files =
+            Files { base: self.working_dir.clone(), within: Some(self.repository.clone()) };
         for (name, text) in &self.given {
             let variable = format!("{}{name}", environment::TF_VAR_PREFIX);
             let given = given_text(text, self.given_use(), &variable);
@@ -211,6 +215,14 @@ impl RootModule {
     pub(super) fn workspace_file(&self) -> RootedPath {
         self.data_dir.join(WORKSPACE_FILE)
     }
+}
+
+/// As in Go, `PWD` spells the current directory if it leads there.
+fn working_dir(dir: &Path, environment: &Environment) -> PathBuf {
+    let real = disk::real_path(dir).unwrap_or_else(|_| dir.to_owned());
+    let spelled = environment.non_empty(environment::PWD).map(PathBuf::from);
+    let is_same = |it: &PathBuf| it.is_absolute() && disk::real_path(it).is_ok_and(|it| it == real);
+    spelled.filter(is_same).unwrap_or(real)
 }
 
 /// Whether `dir` is an unpacked provider, as in a plugin cache or a mirror: `OS_ARCH` with a plugin in it.

@@ -10,8 +10,8 @@ use crate::failure::{Advice, ExitCode, Failure};
 pub enum SkippedDirectory {
     #[error("{}: {}", .0, .0.source)]
     Unreadable(DiskError),
-    /// Configuration that is only reachable through a link.
-    #[error("the link `{link}` to configuration in `{}` is not followed", target.display())]
+    /// Configuration that is only reachable through a link. Nothing is written there (promise 2).
+    #[error("the link `{link}` to configuration in `{}` is not followed; if that is a root module, use `--chdir {link}`", target.display())]
     Linked {
         /// The link's path below the top.
         link: String,
@@ -34,8 +34,6 @@ pub enum RootModulesError {
     /// Deeper than any real repository.
     #[error("`{}` is more than {limit} levels deep", dir.display())]
     TooDeep { dir: PathBuf, limit: usize },
-    #[error("matching the patterns for excluded directories takes too long")]
-    SlowPatterns,
     #[error(transparent)]
     Unreadable(#[from] DiskError),
 }
@@ -52,13 +50,9 @@ impl Failure for RootModulesError {
                 .hint("choose a directory that contains `*.tf` files or a lock file, at any depth, with `--chdir DIR`"),
             Self::TooMany { .. } | Self::TooDeep { .. } => ExitCode::Local
                 .hint("choose a directory closer to the root modules with `--chdir DIR`"),
-            Self::SlowPatterns => ExitCode::Local.hint("use fewer or simpler patterns in `provender.hcl` and `--exclude`"),
             Self::Unreadable(source) => source.advice(),
-            Self::Skipped { skipped } => {
-                let is_linked =
-                    |it: &SkippedDirectory| matches!(it, SkippedDirectory::Linked { .. });
-                let hint = "replace the link with the directory";
-                ExitCode::Local.hints(skipped.iter().any(is_linked).then_some(hint).into_iter().chain(["if it has no configuration of yours, skip it with `--exclude GLOB`"]))
+            Self::Skipped { .. } => {
+                ExitCode::Local.hint("if it has no configuration of yours, skip it with `--exclude GLOB`")
             }
         }
     }

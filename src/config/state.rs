@@ -10,7 +10,7 @@
 //!   parsing them.
 //! - *Members whose names differ in case*, which the tools accept: matched by the same rules
 //!   ([`Node`]).
-//! - *A link to another file on this machine*, to have it quoted: refused.
+//! - *A link to another file on this machine*, to have it quoted: that state is not read.
 //! - *A data directory whose saved backend names another state*, which the tools may prefer to
 //!   the configuration: that state is read, too.
 //! - *An enormous number of resources*: read one by one.
@@ -26,7 +26,7 @@ use crate::address::{ProviderAddr, ProviderSource, Tool, clean_path};
 use crate::config::root_module::DEFAULT_WORKSPACE;
 use crate::config::scan::StatePlace;
 use crate::config::{Environment, RootModule, environment};
-use crate::disk::{self, Boundary, BoundaryError, DiskError, RootedPath, Way};
+use crate::disk::{self, Boundary, BoundaryError, DiskError, RootedPath};
 use crate::document::{JsonError, Node};
 use crate::failure::{Advice, ExitCode, Failure};
 
@@ -105,6 +105,9 @@ impl Failure for StateError {
         }
     }
 }
+
+/// The legacy name of the provider that is built into the tools.
+const BUILT_IN: &str = "terraform";
 
 const CURRENT_VERSION: i64 = 4;
 
@@ -216,12 +219,11 @@ fn has_workspace(dir: &Path, name: &String) -> bool {
         && dir.join(name).symlink_metadata().is_ok_and(|it| it.is_dir())
 }
 
-/// A path from outside can lead back in, and one through `/proc` may do so for the tools.
+/// The file at `path`, unless it is outside the repository (promise 5).
 fn in_repository(root: &RootModule, path: &str) -> Option<PathBuf> {
     let file = root.dir.join(path);
-    let leads_in =
-        || Way::of(&file).map_or(true, |way| way.target.starts_with(root.repository.dir()));
-    (root.repository.names(&root.dir, path) || leads_in()).then_some(file)
+    let is_outside = matches!(root.repository.resolve(&file), Err(BoundaryError::Outside { .. }));
+    (!is_outside).then_some(file)
 }
 
 /// Where the local state is according to the backend that `init` has saved in `data_dir`.
@@ -268,19 +270,26 @@ fn collect(
             text: text.chars().take(SHOWN).collect(),
         };
         let config = after_modules(text).ok_or_else(invalid)?;
-        let source = if config.starts_with("provider.") {
-            None
-        } else {
-            Some(provider_source(config, tool).ok_or_else(invalid)?)
+        let address = config.strip_prefix("provider[").and_then(quoted).map(|(it, _)| it);
+        let legacy = match address {
+            // Each tool parses the namespace `-` only on its own registry, but states have both.
+            Some(address) => address.rsplit('/').nth(1).filter(|it| *it == "-").map(|_| address),
+            None => config.strip_prefix("provider."),
         };
-        match source {
-            Some(ProviderSource::Installable(addr)) => drop(providers.insert(addr)),
-            Some(ProviderSource::BuiltIn(_)) => {}
-            Some(ProviderSource::Legacy(_)) | None => {
-                let (path, shown) = (path.display(), text.escape_default());
-                let warning = || format!("`{path}` has the legacy provider address `{shown}`");
-                warnings.extend((warnings.len() < MOST_WARNINGS).then(warning));
-            }
+        match legacy {
+            Some(name) if name.split('.').next() == Some(BUILT_IN) => {}
+            Some(_) => warnings.extend((warnings.len() < MOST_WARNINGS).then(|| {
+                format!(
+                    "`{}` has the legacy provider address `{}`; replace it with `{tool} state replace-provider`",
+                    path.display(),
+                    text.escape_default()
+                )
+            })),
+            None => match address.and_then(|it| ProviderSource::parse(it, tool).ok()) {
+                Some(ProviderSource::Installable(addr)) => drop(providers.insert(addr)),
+                Some(ProviderSource::BuiltIn(_) | ProviderSource::Legacy(_)) => {}
+                None => return Err(invalid()),
+            },
         }
     }
     Ok(StateProviders { providers: providers.into_iter().collect(), warnings })
@@ -297,12 +306,6 @@ fn after_modules(mut text: &str) -> Option<&str> {
         text = rest.strip_prefix('.')?;
     }
     Some(text)
-}
-
-/// The address at the start of `provider["ADDRESS"].ALIAS`.
-fn provider_source(config: &str, tool: Tool) -> Option<ProviderSource> {
-    let (address, _) = quoted(config.strip_prefix("provider[")?)?;
-    ProviderSource::parse(address, tool).ok()
 }
 
 /// The string without escapes at the start of `text`, and what follows it.
@@ -362,7 +365,8 @@ mod tests {
                 {"provider": "provider[\"registry.terraform.io/hashicorp/null\"].west"},
                 {"provider": "", "instances": [{"provider": "provider[\"example.com/acme/own\"]"}]},
                 {"provider": "module.a[\"x.y\"].module.b.provider[\"example.com/acme/net\"]"},
-                {"provider": "provider[\"terraform.io/builtin/terraform\"]"}
+                {"provider": "provider[\"terraform.io/builtin/terraform\"]"},
+                {"provider": "provider.terraform"}
             ]}"#,
         )
         .unwrap();
@@ -405,6 +409,10 @@ mod tests {
             (
                 r#"{"version": 4, "resources": [{"provider": "provider[\"registry.terraform.io/-/a\"]"}]}"#,
                 "registry.terraform.io/-/a",
+            ),
+            (
+                r#"{"version": 4, "resources": [{"provider": "provider[\"registry.opentofu.org/-/a\"]"}]}"#,
+                "state replace-provider",
             ),
         ] {
             let found = state(text).unwrap();

@@ -22,6 +22,8 @@ pub(super) struct Ancestor {
     pub(super) is_own: bool,
     /// The organisation of its package, if the user names that package.
     organisation: Option<Organisation>,
+    /// Whether a link leads to it or one of its callers from the repository, which does not contain it.
+    pub(super) is_outside: bool,
     above: Option<Arc<Ancestor>>,
 }
 
@@ -36,6 +38,7 @@ impl Ready {
             depth: self.above.depth + 1,
             is_own: self.above.is_own && self.is_on_disk(),
             organisation: self.named_organisation(),
+            is_outside: self.is_outside,
             above: Some(Arc::clone(&self.above)),
         };
         if ancestor.depth > MAX_DEPTH {
@@ -68,6 +71,7 @@ impl Ancestor {
         Self {
             call: None,
             is_own: package.is_none(),
+            is_outside: false,
             package,
             dir: ".".to_owned(),
             is_callable: false,

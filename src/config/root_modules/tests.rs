@@ -29,13 +29,7 @@ impl Tree {
 
     fn search(&self, tool: ToolChoice, data_dir: &str) -> RootModuleSearch {
         let top = self.top.path().to_owned();
-        RootModuleSearch {
-            top,
-            tool,
-            data_dir: data_dir.into(),
-            excluded: Vec::new(),
-            caches: Vec::new(),
-        }
+        RootModuleSearch { top, tool, data_dir: data_dir.into(), excluded: Vec::new() }
     }
 
     fn names(&self) -> Vec<String> {
@@ -210,7 +204,7 @@ fn what_only_a_link_leads_to_is_told_unless_something_calls_it() {
         panic!("{:?}", found.skipped);
     };
     assert_eq!(link, "envs");
-    assert!(found.complete().is_err());
+    assert!(found.complete().is_ok());
 }
 
 fn write_test(tree: &Tree, dir: &str, source: &str) {
@@ -303,14 +297,4 @@ fn tree_without_root_modules_is_an_error() {
     let tree = Tree::of(&[("a/readme.md", &[])]);
     let error = find_root_modules(&tree.search(ASSUMED, ".terraform")).unwrap_err();
     assert!(matches!(error, RootModulesError::None { .. }), "{error}");
-}
-
-#[test]
-fn refuses_patterns_that_take_too_long() {
-    let tree = Tree::of(&[("a/main.tf", &[])]);
-    let excluded = vec![DirPattern::parse("*a???").unwrap()];
-    let search = RootModuleSearch { excluded, ..tree.search(ASSUMED, ".terraform") };
-    let mut walk = Walk { matching_time: Duration::from_nanos(1), ..Walk::new(&search, 9) };
-    let top = walk.next().unwrap();
-    assert!(matches!(walk.visit(top), Err(RootModulesError::SlowPatterns)));
 }

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use super::loose_constraints;
 use super::problem::{
     CONSTRAINT_NOT_TEXT, FoundProblems, Location, Problem, escaped, not_a_constraint,
 };
-use super::syntax::{Attribute, Block, Value as Constant};
+use super::syntax::{Attribute, Block};
 use crate::address::is_identifier;
 use crate::config::values::{ExpressionText, Given, Scope, Value, ValueProblem};
+use crate::version::ModuleConstraints;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CallSource {
@@ -31,6 +31,8 @@ pub struct ModuleCall {
     pub(in crate::config) arguments: BTreeMap<String, Given>,
     pub file: PathBuf,
     pub line: usize,
+    /// Whether the source is in a linked file outside the repository.
+    pub(in crate::config) is_outside: bool,
     /// The test file's path below the module directory, if the module is called by a `run` block.
     pub test_file: Option<String>,
 }
@@ -130,6 +132,7 @@ impl Call {
                 arguments: BTreeMap::new(),
                 file: self.at.file.to_path_buf(),
                 line: self.at.line,
+                is_outside: self.source.as_ref().is_some_and(|it| it.at.is_outside),
                 test_file: self.test_file.clone(),
             }),
             Err(problem) => {
@@ -208,19 +211,10 @@ impl Call {
     }
 }
 
-/// The text of a valid constraint, or `None` for null.
-pub(super) fn constraint(attribute: &Attribute) -> Result<Option<String>, String> {
-    if attribute.value == Constant::Null {
-        return Ok(None);
-    }
-    let text = attribute.value.as_text().ok_or(CONSTRAINT_NOT_TEXT)?;
-    checked_constraint(text).map(Some)
-}
-
 fn checked_constraint(text: String) -> Result<String, String> {
-    match loose_constraints::form(&text) {
-        Some(_) => Ok(text),
-        None => Err(not_a_constraint(&text)),
+    match text.parse::<ModuleConstraints>() {
+        Ok(_) => Ok(text),
+        Err(_) => Err(not_a_constraint(&text)),
     }
 }
 
@@ -281,6 +275,7 @@ mod tests {
                 arguments: BTreeMap::new(),
                 file: PathBuf::new(),
                 line: 1,
+                is_outside: false,
                 test_file: file.map(str::to_owned),
             };
             assert_eq!(call.key(), key);

@@ -7,14 +7,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::declaration::Declarer;
 use super::file_set::{FileName, FileSet, Syntax};
 use super::module::{Module, StatePlace};
 use super::module_call::{Call, ModuleCall};
 use super::problem::{FoundProblems, Location, Problem, ScanError};
-use super::requirements::{Collector, RequiredVersion};
+use super::requirements::Collector;
 use super::schema::{self, BodySchema};
 use super::source_file::SourceFile;
 use super::syntax::Content;
@@ -48,20 +47,6 @@ pub struct ModuleScan {
     pub module_calls: Vec<ModuleCall>,
 }
 
-/// The size of all files that were read and all values that were computed, even for modules with problems.
-#[derive(Debug, Default)]
-pub struct ScannedBytes(AtomicUsize);
-
-impl ScannedBytes {
-    pub fn get(&self) -> usize {
-        self.0.load(Ordering::Relaxed)
-    }
-
-    pub(in crate::config) fn add(&self, bytes: usize) {
-        self.0.fetch_add(bytes, Ordering::Relaxed);
-    }
-}
-
 /// The declarations in the files of a module.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Declarations {
@@ -71,9 +56,6 @@ pub struct Declarations {
     pub places: BTreeMap<ProviderAddr, Location>,
     /// The required providers that are built into the tool, by full address.
     pub built_in: BTreeSet<String>,
-    /// `required_version` of each `terraform` block. OpenTofu only respects those in its own files,
-    /// so for OpenTofu those in `.tf` files are left out.
-    pub required_versions: Vec<RequiredVersion>,
     /// Where the state is, if a `backend` or `cloud` block says so.
     pub state: Option<StatePlace>,
     /// The configuration files without test files. Empty for a root module without configuration.
@@ -87,8 +69,7 @@ pub fn scan_module(
     tool: Tool,
     kind: ModuleKind,
 ) -> Result<ModuleScan, ScanError> {
-    let total = ScannedBytes::default();
-    ParsedModule::read(directory, None, tool, kind, &total)?.scan(&Inputs::of_root(), &total)
+    ParsedModule::read(directory, None, tool, kind)?.scan(&Inputs::of_root())
 }
 
 /// The files of a module, parsed and checked.
@@ -126,44 +107,31 @@ impl ParsedModule {
         !self.declared.files.is_empty()
     }
 
-    /// Reads the module in `directory`. A file that leads out of the boundary `within` is reported
-    /// as a problem.
+    /// Reads the module in `directory`. `within` is its package or repository.
     pub fn read(
         directory: &Path,
         within: Option<&Boundary>,
         tool: Tool,
         kind: ModuleKind,
-        total: &ScannedBytes,
     ) -> Result<Self, ScanError> {
         let unreadable = |source| ScanError::Directory { directory: directory.to_owned(), source };
         let files = FileSet::list(directory, tool, kind).map_err(unreadable)?;
-        let scanner = Scanner {
-            directory,
-            within,
-            tool,
-            bytes: 0,
-            total,
-            problems: FoundProblems::default(),
-        };
+        let scanner =
+            Scanner { directory, within, tool, bytes: 0, problems: FoundProblems::default() };
         on_deep_stack(|| scanner.parse(&files)).map_err(unreadable)?
     }
 
     /// Evaluates the module with these inputs.
-    pub fn scan(&self, inputs: &Inputs, total: &ScannedBytes) -> Result<ModuleScan, ScanError> {
+    pub fn scan(&self, inputs: &Inputs) -> Result<ModuleScan, ScanError> {
         let mut problems = FoundProblems::default();
-        let scan = on_deep_stack(|| self.calls_with(inputs, total, &mut problems));
+        let scan = on_deep_stack(|| self.calls_with(inputs, &mut problems));
         let module_calls = scan
             .map_err(|source| ScanError::Directory { directory: self.directory.clone(), source })?;
         problems.refuse(&self.directory)?;
         Ok(ModuleScan { declared: Arc::clone(&self.declared), module_calls })
     }
 
-    fn calls_with(
-        &self,
-        inputs: &Inputs,
-        total: &ScannedBytes,
-        problems: &mut FoundProblems,
-    ) -> Vec<ModuleCall> {
+    fn calls_with(&self, inputs: &Inputs, problems: &mut FoundProblems) -> Vec<ModuleCall> {
         let scope = Scope::new(self.tool, inputs, &self.variables, &self.locals);
         let calls = self.calls.iter();
         let checked: Vec<_> =
@@ -173,9 +141,7 @@ impl ParsedModule {
             arguments: call.values(&scope),
             ..finished
         };
-        let calls = checked.into_iter().map(with_arguments).collect();
-        total.add(scope.bytes());
-        calls
+        checked.into_iter().map(with_arguments).collect()
     }
 }
 
@@ -184,7 +150,6 @@ struct Scanner<'d> {
     within: Option<&'d Boundary>,
     tool: Tool,
     bytes: usize,
-    total: &'d ScannedBytes,
     problems: FoundProblems,
 }
 
@@ -215,7 +180,6 @@ impl Scanner<'_> {
                 requirements,
                 places,
                 built_in,
-                required_versions: module.required_versions,
                 state: module.state,
                 files: read.map(|file| self.directory.join(&file.path)).collect(),
             }),
@@ -225,7 +189,7 @@ impl Scanner<'_> {
         };
         if !self.problems.is_empty() {
             // All problems are reported at once.
-            parsed.calls_with(&Inputs::of_root(), self.total, &mut self.problems);
+            parsed.calls_with(&Inputs::of_root(), &mut self.problems);
         }
         self.problems.refuse(self.directory)?;
         Ok(parsed)
@@ -266,26 +230,15 @@ impl Scanner<'_> {
             }
         };
         self.bytes += source.text().len();
-        self.total.add(source.text().len());
         if self.bytes > MOST_BYTES {
             let text = format!("the files of the module have more than {} MiB", MOST_BYTES >> 20);
             self.problems.push(Problem::new(&source.location(0), text));
             return Content::default();
         }
-        let mut content = match file.syntax {
+        match file.syntax {
             Syntax::Native => native::read(&source, schema, &mut self.problems),
             Syntax::Json => json::read(&source, schema, &mut self.problems),
-        };
-        if self.tool == Tool::Tofu && !file.is_of_tofu() {
-            forget_required_versions(&mut content);
         }
-        content
-    }
-}
-
-fn forget_required_versions(content: &mut Content) {
-    for block in content.blocks.iter_mut().filter(|block| block.kind == "terraform") {
-        block.content.attributes.retain(|attribute| attribute.name != "required_version");
     }
 }
 
@@ -500,13 +453,16 @@ mod tests {
     }
 
     #[test]
-    fn tofu_heeds_required_version_in_its_own_files_only() {
-        let text = "terraform {\n  required_version = \">= 1.6\"\n}\n";
-        let count =
-            |name, tool| scan(&[(name, text)], tool).unwrap().declared.required_versions.len();
-        assert_eq!(count("a.tf", Tool::Terraform), 1);
-        assert_eq!(count("a.tf", Tool::Tofu), 0);
-        assert_eq!(count("a.tofu", Tool::Tofu), 1);
+    fn what_decides_no_package_is_left_to_the_tools() {
+        for text in [
+            "terraform {\n  required_version = \"1.0-beta\"\n  experiments = [a]\n}",
+            "terraform {\n  required_providers {\n    a = { configuration_aliases = [b.x] }\n  }\n}",
+            "provider \"a\" {\n  count = 1\n}\nprovider \"a\" {}",
+            "provider \"terraform\" {\n  version = \"1.0\"\n}",
+            "resource \"a\" \"b\" {}\nresource \"a\" \"b\" {}",
+        ] {
+            assert!(scan(&[("a.tf", text)], Tool::Terraform).is_ok(), "{text}");
+        }
     }
 
     #[test]
@@ -518,11 +474,6 @@ mod tests {
             ("resource \"x_y\" \"z\" {\n  provider = Aws.b\n}", false),
             ("resource \"_y\" \"z\" {}", false),
             ("terraform {\n  required_providers {\n    Aws = \"1.0\"\n  }\n}", true),
-            (
-                "terraform {\n  required_providers {\n    a = { configuration_aliases = [b.x] }\n  }\n}",
-                false,
-            ),
-            ("terraform {\n  required_version = \"1.0-beta\"\n}", false),
             ("module \"m\" {\n  source = \"./a\"\n}\nmodule \"m\" {\n  source = \"./b\"\n}", false),
             ("provider \"a\" \"b\" {}", false),
         ] {

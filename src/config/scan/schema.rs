@@ -1,6 +1,6 @@
 //! The blocks and arguments of the language that this program needs, with their labels.
 
-use super::problem::{Location, escaped};
+use super::problem::Location;
 use crate::config::values::JsonStrings;
 
 /// The parts of a body to read. Everything else is skipped, because this program does not need it
@@ -54,11 +54,11 @@ impl BodySchema {
         self.blocks.iter().find(|block| block.kind == kind)
     }
 
-    /// Logs that a block is skipped, if its type is unknown.
+    /// Logs that a block is skipped, if its type is unknown. The type is not quoted, because a link
+    /// can lead to any file (promise 5).
     pub(super) fn pass_over(&self, kind: &str, at: impl FnOnce() -> Location) {
         if self.others.is_some_and(|others| !others.contains(&kind)) {
-            let (at, kind) = (at(), escaped(kind));
-            log::info!("{at}: skipped the unknown block `{kind}`");
+            log::info!("{}: skipped a block of an unknown type", at());
         }
     }
 }
@@ -90,9 +90,6 @@ const REQUIRED_PROVIDERS: BlockSchema =
 
 const DATA: BlockSchema = block("data", 2, body(&["provider"], &[]));
 
-/// Arguments that Terraform reserves for later use. Their presence is an error.
-pub(super) const RESERVED_ARGUMENTS: [&str; 4] = ["count", "for_each", "depends_on", "source"];
-
 const MODULE_ARGUMENTS: [&str; 2] = ["source", "version"];
 
 const VARIABLE_ARGUMENTS: [&str; 4] = ["const", "nullable", "sensitive", "ephemeral"];
@@ -108,7 +105,7 @@ const BLOCKS: &[BlockSchema] = &[
         "terraform",
         0,
         body(
-            &["required_version", "experiments"],
+            &[],
             &[
                 REQUIRED_PROVIDERS,
                 block("backend", 1, body(&["path", "workspace_dir"], &[])),
@@ -116,7 +113,7 @@ const BLOCKS: &[BlockSchema] = &[
             ],
         ),
     ),
-    block("provider", 1, deferred(&["alias", "version"], Names::These(&RESERVED_ARGUMENTS))),
+    block("provider", 1, body(&["alias", "version"], &[])),
     block("resource", 2, body(&["provider"], &[])),
     DATA,
     block("ephemeral", 2, body(&["provider"], &[])),
