@@ -112,10 +112,14 @@ mod commands {
     mod release_made_anew;
     mod replayed_releases;
     #[cfg(unix)]
+    mod restored_caches;
+    #[cfg(unix)]
     mod source_values;
     mod tokens;
     mod tool_choice;
     mod usage;
+    #[cfg(unix)]
+    mod verify_after_install;
     mod verify_installed;
     mod verify_locks;
     mod verify_mirror;
@@ -123,6 +127,7 @@ mod commands {
     mod verify_mirror_modules;
     #[cfg(unix)]
     mod verify_modules;
+    mod verify_registry;
     mod versions;
     mod withheld;
 }

@@ -15,6 +15,8 @@ pub(super) struct CacheOfRun {
     dir: Option<PathBuf>,
     /// Whether it is in the checkout. Some CI systems only keep files from there.
     is_in_checkout: bool,
+    /// Whether the user named the directory.
+    is_named: bool,
     /// Set when the cache is first opened for writing.
     filled: OnceCell<Option<PackageCache>>,
 }
@@ -31,12 +33,14 @@ impl CacheOfRun {
         let variable = environment.non_empty(environment::PROVENDER_CACHE_DIR);
         let of_option = args.cache_dir.as_ref().map(|named| dir.join(named));
         let of_variable = || variable.map(|named| started_in.join(named));
-        let found = of_option.or_else(of_variable).or_else(|| default_cache_dir(environment));
+        let named = of_option.or_else(of_variable);
+        let is_named = named.is_some();
+        let found = named.or_else(|| default_cache_dir(environment));
         let found = found.filter(|_| !args.no_cache);
         let is_in_checkout = found.as_ref().is_some_and(|it| checkout.contains(it));
         // A pull request could bring a link of this name.
         let found = found.filter(|it| !is_in_checkout || !it.is_symlink());
-        Self { dir: found, is_in_checkout, filled: OnceCell::new() }
+        Self { dir: found, is_in_checkout, is_named, filled: OnceCell::new() }
     }
 
     /// The directory, which may not exist yet.
@@ -53,7 +57,8 @@ impl CacheOfRun {
         if self.is_in_checkout { cache.in_checkout() } else { cache }
     }
 
-    /// Opens the cache, creating it if needed. Prints a warning and returns `None` if that fails.
+    /// Opens the cache, creating it if needed. Returns `None` if that fails, with a warning if the user
+    /// named the directory. Containers often have no writable home directory.
     pub(super) fn to_fill(&self, printer: &Printer) -> Option<PackageCache> {
         let opened = self.filled.get_or_init(|| {
             let opened = PackageCache::open(self.dir()?);
@@ -63,7 +68,7 @@ impl CacheOfRun {
                     let cause = std::error::Error::source(error);
                     let cause = cause.map(|cause| format!(": {cause}")).unwrap_or_default();
                     let text = format!("not using the package cache: {error}{cause}");
-                    printer.warning(&text);
+                    if self.is_named { printer.warning(&text) } else { log::info!("{text}") }
                 })
                 .ok()
         });

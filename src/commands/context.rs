@@ -21,9 +21,10 @@ use crate::commands::{Cli, Command, GlobalArgs, KeyArgs};
 use crate::config::cli_config::NotHonoured;
 use crate::config::{
     Checkout, ChosenBy, CliConfig, Environment, GivenVariable, ModuleRequest, NetrcEntry, Patience,
-    ProviderRequest, RootModule, ToolChoice, environment, home_dir, implied_mirror_dirs,
-    netrc_of_git, netrc_secrets_of_git, read_netrc, temp_dir, user_data_dir,
+    ProviderRequest, RootModule, ToolChoice, environment, home_dir, netrc_of_git,
+    netrc_secrets_of_git, read_netrc, temp_dir, user_data_dir,
 };
+use crate::disk::RootedPath;
 use crate::document::{FileNames, KnownSigners};
 use crate::failure::ExitCode;
 use crate::http::{
@@ -32,7 +33,7 @@ use crate::http::{
 };
 use crate::ops::{
     Fetcher, ModuleOrigins, OfferedModules, OpError, PackageSizes, Reporter, SeenSigners,
-    SignaturePolicy, SignerFiles,
+    SignaturePolicy, SignerFiles, SourcedRoot,
 };
 use crate::package::{Enforcement, ExpiredKeys, ModuleLimits, Revocations};
 use crate::registry::DiscoveryClient;
@@ -83,6 +84,8 @@ pub(super) struct Context<'e> {
     pub(super) project: Project,
     started_in: PathBuf,
     pub(super) checkout: Checkout,
+    /// Whether CLI configuration in the checkout may say where a registry is.
+    trusts_checkout: bool,
     pub(super) trees: RemoteTrees,
 }
 
@@ -187,6 +190,7 @@ impl<'e> Context<'e> {
             project,
             started_in,
             checkout,
+            trusts_checkout: true,
             trees,
         })
     }
@@ -259,7 +263,7 @@ impl<'e> Context<'e> {
         platforms(texts)
     }
 
-    /// The package cache, created if needed. Prints a warning and returns `None` if that fails.
+    /// The package cache, created if needed; `None` if that fails.
     pub(super) fn cache_to_fill(&self) -> Option<PackageCache> {
         let cache = self.cache.to_fill(&self.printer)?;
         Some(cache.judged_by(self.revocations.clone(), self.enforcement()))
@@ -269,6 +273,11 @@ impl<'e> Context<'e> {
     pub(super) fn cache_to_read(&self) -> Option<PackageCache> {
         let cache = self.cache.existing()?;
         Some(cache.judged_by(self.revocations.clone(), self.enforcement()))
+    }
+
+    /// The same context for a check that believes nothing in the checkout (promise 3).
+    pub(super) fn distrusting_checkout(&self) -> Self {
+        Self { trusts_checkout: false, ..self.clone() }
     }
 
     pub(super) fn cli_config(&self) -> CliConfig {
@@ -394,13 +403,6 @@ impl<'e> Context<'e> {
         })
     }
 
-    /// The implied local mirrors that are in the checkout.
-    pub(super) fn vendor_dirs(&self) -> Vec<PathBuf> {
-        let mut dirs = implied_mirror_dirs(self.tool, self.environment, &self.started_in);
-        dirs.retain(|dir| self.checkout.contains(dir));
-        dirs
-    }
-
     pub(super) fn is_online(&self) -> bool {
         self.network_use == NetworkUse::Online
     }
@@ -499,7 +501,10 @@ impl<'e> Context<'e> {
         purpose: Purpose,
         keys: Option<&Path>,
     ) -> Result<PackageSources, CommandError> {
-        let config = self.cli_config_of(tool);
+        let mut config = self.cli_config_of(tool);
+        if !self.trusts_checkout {
+            self.drop_hosts_of_checkout(&mut config);
+        }
         for warning in &config.warnings {
             self.printer.warning(&warning.to_string());
         }
@@ -537,6 +542,19 @@ impl<'e> Context<'e> {
         })
     }
 
+    fn drop_hosts_of_checkout(&self, config: &mut CliConfig) {
+        config.hosts.retain(|host, block| {
+            let is_in_checkout = self.checkout.contains(&self.started_in.join(&block.place.file));
+            if is_in_checkout {
+                self.printer.warning(&format!(
+                    "ignoring the `host` block for `{host}` ({}), because a pull request could change it; move the file out of the checkout",
+                    block.place
+                ));
+            }
+            !is_in_checkout
+        });
+    }
+
     fn enforcement(&self) -> Enforcement {
         let variable = environment::OPENTOFU_ENFORCE_GPG_VALIDATION;
         match self.environment.get(variable) {
@@ -559,16 +577,11 @@ impl<'e> Context<'e> {
         } else {
             UnlockedEntries::Refused
         };
-        let dir = self.dir.join(config.plugin_cache_dir.as_ref()?);
-        if let Some(link) = self.checkout.link_on_way_to(&dir) {
-            let link = link.display();
-            self.printer.warning(&format!(
-                "not using the plugin cache, because `{link}` is a link in the repository"
-            ));
-            return None;
-        }
-        let cache = PluginCache::new(&dir, tool, unlocked);
-        Some(if self.checkout.contains(&dir) { cache.in_checkout() } else { cache })
+        // Removes redundant components, because links will contain the path.
+        let dir: PathBuf = self.dir.join(config.plugin_cache_dir.as_ref()?).components().collect();
+        // Behind a link in the repository, entries are read but not written (promise 2).
+        let root = self.checkout.link_on_way_to(&dir).and_then(Path::parent).unwrap_or(&dir);
+        Some(PluginCache::new(RootedPath::new(root).at(&dir), tool, unlocked))
     }
 }
 
@@ -592,6 +605,18 @@ fn login(entry: NetrcEntry) -> Login {
 }
 
 impl Network {
+    /// A root module that gets its packages from here. `name` is its name in reports.
+    pub(super) fn sourced(&self, name: Option<String>, module: RootModule) -> SourcedRoot<'_> {
+        SourcedRoot {
+            name,
+            module,
+            source: &*self.source,
+            modules: &self.modules,
+            overridden: &self.dev_overrides,
+            plugin_cache: self.plugin_cache.as_ref(),
+        }
+    }
+
     /// Fetches packages, and accepts the signatures that the source's rules accept.
     pub(super) fn fetcher<'r>(
         &'r self,

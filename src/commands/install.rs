@@ -39,6 +39,8 @@ pub struct InstallArgs {
     pub platform: Vec<String>,
 
     /// Select the newest versions that the constraints allow, instead of the locked ones
+    ///
+    /// Modules in the module lock keep their versions; `lock --upgrade` upgrades those.
     #[arg(long, conflicts_with_all = ["locked", "addresses"])]
     pub upgrade: bool,
 

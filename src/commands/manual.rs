@@ -217,7 +217,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     (
         "TMPDIR, TEMP",
         "The directory for temporary files (`TEMP` on Windows). Git repositories are cloned there, and \
-         `lock` hashes modules there, and without a package cache also providers.",
+         `lock` and `verify` hash modules there, and without a package cache also providers.",
     ),
     (
         "SSL_CERT_FILE, SSL_CERT_DIR",

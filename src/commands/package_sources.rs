@@ -250,12 +250,16 @@ impl PackageSources {
             }
             MethodKind::OciMirror { template } => self.oci_mirror(template)?,
         };
-        Ok(ChainLink {
-            name,
-            rule: ServingRule::Patterns(method.clone()),
-            source,
-            owner: Owner::Chosen,
-        })
+        let owner = if let MethodKind::FilesystemMirror { path } = &method.kind {
+            self.owner_of(&self.dir.join(path))
+        } else {
+            Owner::Chosen
+        };
+        Ok(ChainLink { name, rule: ServingRule::Patterns(method.clone()), source, owner })
+    }
+
+    fn owner_of(&self, dir: &Path) -> Owner {
+        if self.checkout.contains(dir) { Owner::Repository } else { Owner::Chosen }
     }
 
     /// Without configured methods: the implied local mirrors, then the registry for providers that
@@ -265,7 +269,7 @@ impl PackageSources {
             name: format!("the implied local mirror `{}`", dir.display()),
             rule: ServingRule::Every,
             source: self.directory(dir.clone(), LayoutUse::Any),
-            owner: if self.checkout.contains(dir) { Owner::Repository } else { Owner::Chosen },
+            owner: self.owner_of(dir),
         };
         let mut links: Vec<ChainLink> = self.implied_dirs.iter().map(mirror).collect();
         links.push(ChainLink {

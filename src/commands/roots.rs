@@ -57,13 +57,9 @@ impl Roots {
 
     pub(super) fn sourced(&self, context: &Context<'_>) -> Vec<SourcedRoot<'_>> {
         let roots = self.with_networks();
-        let sourced = roots.map(|(root, network)| SourcedRoot {
-            name: self.is_tree.then(|| root.name.clone()),
-            module: context.root_module(root.dir.clone(), root.tool),
-            source: &*network.source,
-            modules: &network.modules,
-            overridden: &network.dev_overrides,
-            plugin_cache: network.plugin_cache.as_ref(),
+        let sourced = roots.map(|(root, network)| {
+            let name = self.is_tree.then(|| root.name.clone());
+            network.sourced(name, context.root_module(root.dir.clone(), root.tool))
         });
         sourced.collect()
     }

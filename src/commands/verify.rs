@@ -1,5 +1,6 @@
 //! `provender verify`.
 
+use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -8,22 +9,23 @@ use std::thread;
 use clap::builder::NonEmptyStringValueParser;
 use clap::{ArgGroup, Args};
 
-use crate::commands::context::{Context, platforms};
+use crate::address::Tool;
+use crate::commands::context::{Context, Network, platforms};
 use crate::commands::error::{CommandError, start_of};
 use crate::commands::mirror_place::has_files;
 use crate::commands::package_sources::PackagesFrom;
 use crate::commands::report::report_verification;
-use crate::commands::roots::{Purpose, below};
+use crate::commands::roots::{Purpose, below, networks};
 use crate::commands::verify_fix::Fixing;
 use crate::commands::{ExcludeArgs, KeyArgs, VariableArgs};
 use crate::config::{RootModule, temp_dir};
 use crate::document::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::failure::ExitCode;
 use crate::ops::{
-    Fetcher, FixState, InstalledRoot, KnownArchives, LockSite, MirrorDepth, MirrorPlace,
-    MissingPackages, OpError, SignaturePolicy, Verification, VerifyInstalledRequest,
-    VerifyLocksRequest, VerifyMirrorRequest, pause_of_mirror, requires_providers, verify_installed,
-    verify_mirror, verify_mirrored, verify_published,
+    Fetcher, FixState, KnownArchives, LockSite, MirrorDepth, MirrorPlace, MissingPackages, OpError,
+    SignaturePolicy, SourcedRoot, Verification, VerifyInstalledRequest, VerifyLocksRequest,
+    VerifyMirrorRequest, VerifyPublishedRequest, pause_of_mirror, requires_providers,
+    verify_installed, verify_mirror, verify_mirrored, verify_published,
 };
 use crate::source::LayoutUse;
 use crate::store::{MirrorStore, ProofRules};
@@ -49,7 +51,10 @@ pub struct VerifyArgs {
     #[arg(long, value_name = "DIR|URL", conflicts_with = "registry", value_parser = NonEmptyStringValueParser::new())]
     pub mirror: Option<String>,
 
-    /// Compare the lock file with what its registries publish today, without downloading packages
+    /// Check that every locked hash belongs to a published package; use this for pull requests
+    ///
+    /// Compares the lock file with the registries, and the module lock with the sources of its
+    /// modules. Believes nothing in the checkout, and downloads packages to compute their hashes.
     #[arg(long)]
     pub registry: bool,
 
@@ -102,22 +107,24 @@ pub struct VerifyArgs {
     pub variables: VariableArgs,
 }
 
-/// With `--recursive`, a root module is verified if it has either of these files.
-const LOCK_NAMES: [&str; 2] = [LOCK_FILE_NAME, MODULE_LOCK_NAME];
+/// A root module, with its name in reports.
+type NamedRoot = (Option<String>, RootModule);
 
 enum Form<'a> {
     /// Root modules, each with its lock file and installed packages.
-    Installed(Vec<(Option<String>, RootModule)>),
+    Installed(Vec<NamedRoot>),
     /// A mirror, checked for consistency.
     Mirror(MirrorStore),
-    /// Lock files, compared with a mirror or with registries.
-    Locks(Vec<LockSite>, PackagesFrom<'a>),
+    /// Lock files, compared with a mirror.
+    Locks(Vec<LockSite>, &'a str),
+    /// Lock files and the root modules with a module lock, compared with what is published.
+    Published(Vec<LockSite>, Vec<NamedRoot>),
 }
 
 impl Form<'_> {
     fn has_signatures(&self) -> bool {
         match self {
-            Self::Mirror(_) | Self::Locks(_, PackagesFrom::Registries) => true,
+            Self::Mirror(_) | Self::Published(..) => true,
             Self::Installed(_) | Self::Locks(..) => false,
         }
     }
@@ -126,10 +133,8 @@ impl Form<'_> {
     fn store(&self, context: &Context<'_>) -> Option<MirrorStore> {
         match self {
             Self::Mirror(store) => Some(store.clone()),
-            Self::Locks(_, PackagesFrom::Mirror(mirror, _)) if has_files(mirror) => {
-                context.mirror(Path::new(mirror)).ok()
-            }
-            Self::Installed(_) | Self::Locks(..) => None,
+            Self::Locks(_, mirror) if has_files(mirror) => context.mirror(Path::new(mirror)).ok(),
+            Self::Installed(_) | Self::Locks(..) | Self::Published(..) => None,
         }
     }
 
@@ -138,8 +143,8 @@ impl Form<'_> {
     fn is_mendable(&self) -> bool {
         match self {
             Self::Installed(_) | Self::Mirror(_) => true,
-            Self::Locks(_, PackagesFrom::Mirror(mirror, _)) => has_files(mirror),
-            Self::Locks(..) => false,
+            Self::Locks(_, mirror) => has_files(mirror),
+            Self::Published(..) => false,
         }
     }
 }
@@ -182,12 +187,15 @@ impl VerifyArgs {
     async fn form<'a>(&'a self, context: &Context<'_>) -> Result<Form<'a>, CommandError> {
         Ok(match &self.mirror {
             Some(mirror) if self.names_locks() => {
-                let from = PackagesFrom::Mirror(mirror, LayoutUse::Any);
-                Form::Locks(self.lock_sites(context).await?, from)
+                let roots = self.root_modules(context, Purpose::Check).await?;
+                Form::Locks(self.lock_sites(context, &roots), mirror)
             }
             Some(mirror) => Form::Mirror(whole_mirror(context, mirror)?),
             None if self.registry => {
-                Form::Locks(self.lock_sites(context).await?, PackagesFrom::Registries)
+                let mut roots = self.root_modules(context, Purpose::Check).await?;
+                let sites = self.lock_sites(context, &roots);
+                roots.retain(|(_, root)| root.dir.join(MODULE_LOCK_NAME).exists());
+                Form::Published(sites, roots)
             }
             None if !self.lock.is_empty() => {
                 return Err(CommandError::usage(
@@ -195,7 +203,7 @@ impl VerifyArgs {
                     "add `--mirror DIR` or `--registry`; to check installed packages, use `--chdir DIR` instead of `--lock`",
                 ));
             }
-            None => Form::Installed(self.root_modules(context, &LOCK_NAMES).await?),
+            None => Form::Installed(self.root_modules(context, Purpose::Work).await?),
         })
     }
 
@@ -230,9 +238,10 @@ impl VerifyArgs {
         known: &KnownArchives,
     ) -> Result<Verification, CommandError> {
         match form {
-            Form::Installed(modules) => self.installed(context, modules).await,
+            Form::Installed(modules) => self.installed(context, modules, reporter).await,
             Form::Mirror(store) => self.mirror(context, store, reporter, known).await,
-            Form::Locks(locks, from) => self.locks(context, locks, *from, reporter).await,
+            Form::Locks(locks, mirror) => self.mirrored(context, locks, mirror, reporter).await,
+            Form::Published(locks, roots) => self.published(context, locks, roots, reporter).await,
         }
     }
 
@@ -248,12 +257,12 @@ impl VerifyArgs {
                 fixing.install(modules, &platforms, found).await
             }
             Form::Mirror(store) => fixing.mirror(store, MissingPackages::Recorded, found).await,
-            Form::Locks(_, PackagesFrom::Mirror(mirror, _)) if has_files(mirror) => {
+            Form::Locks(_, mirror) if has_files(mirror) => {
                 let store = fixing.context.mirror(Path::new(mirror))?;
                 fixing.mirror(&store, MissingPackages::All, found).await
             }
             // Mirrors and registries on other servers cannot be repaired from here.
-            Form::Locks(..) => Ok(Vec::new()),
+            Form::Locks(..) | Form::Published(..) => Ok(Vec::new()),
         }
     }
 
@@ -264,60 +273,70 @@ impl VerifyArgs {
     async fn installed(
         &self,
         context: &Context<'_>,
-        modules: &[(Option<String>, RootModule)],
+        roots: &[NamedRoot],
+        reporter: &ProgressReporter,
     ) -> Result<Verification, CommandError> {
-        let root = |(name, module): &(Option<String>, RootModule)| InstalledRoot {
-            module: module.clone(),
-            lock: lock_site(name.clone(), module),
-            providers_dir: module.data_dir.join("providers").into(),
-        };
+        let tools = roots.iter().map(|(_, root)| root.tool);
+        let networks = networks(context, tools, PackagesFrom::Methods)?;
         let request = VerifyInstalledRequest {
-            roots: modules.iter().map(root).collect(),
+            roots: sourced(&networks, roots),
             platforms: platforms(&self.platform)?,
             jobs: readers(context),
-            vendor_dirs: context.vendor_dirs(),
+            temporary: temp_dir(context.environment),
+        };
+        let Some(network) = networks.values().next() else {
+            return Ok(Verification::default());
         };
         let cache = context.cache_to_read();
-        Ok(verify_installed(&request, cache.as_ref(), &context.reporter()).await)
+        Ok(verify_installed(&network.fetcher(reporter, cache.as_ref()), &request).await)
     }
 
-    async fn locks(
+    async fn mirrored(
         &self,
         context: &Context<'_>,
         locks: &[LockSite],
-        from: PackagesFrom<'_>,
+        mirror: &str,
         reporter: &ProgressReporter,
     ) -> Result<Verification, CommandError> {
-        let network = context.network(from)?;
+        let network = context.network(PackagesFrom::Mirror(mirror, LayoutUse::Any))?;
         let signatures = self.signatures();
         let fetcher = Fetcher { signatures, ..network.fetcher(reporter, None) };
         let request = VerifyLocksRequest {
             locks: locks.to_vec(),
             platforms: context.platforms(&self.platform)?,
-            jobs: match from {
-                PackagesFrom::Mirror(place, _) if has_files(place) => readers(context),
-                PackagesFrom::Mirror(..)
-                | PackagesFrom::Registries
-                | PackagesFrom::Methods
-                | PackagesFrom::MethodsBesides(_) => context.jobs,
-            },
+            jobs: if has_files(mirror) { readers(context) } else { context.jobs },
         };
-        if self.registry {
-            return Ok(verify_published(&*network.source, &fetcher, &request).await);
-        }
-        let place = match from {
-            PackagesFrom::Mirror(place, _) if has_files(place) => {
-                let store = context.mirror(Path::new(place))?;
-                MirrorPlace::Directory(store.judged_by(self.rules(context)?))
-            }
-            PackagesFrom::Mirror(..)
-            | PackagesFrom::Registries
-            | PackagesFrom::Methods
-            | PackagesFrom::MethodsBesides(_) => {
-                MirrorPlace::Network { scratch: temp_dir(context.environment) }
-            }
+        let place = if has_files(mirror) {
+            let store = context.mirror(Path::new(mirror))?;
+            MirrorPlace::Directory(store.judged_by(self.rules(context)?))
+        } else {
+            MirrorPlace::Network { scratch: temp_dir(context.environment) }
         };
         Ok(verify_mirrored(&*network.source, &fetcher, &request, &place).await)
+    }
+
+    async fn published(
+        &self,
+        context: &Context<'_>,
+        locks: &[LockSite],
+        roots: &[NamedRoot],
+        reporter: &ProgressReporter,
+    ) -> Result<Verification, CommandError> {
+        let context = &context.distrusting_checkout();
+        let tools = roots.iter().map(|(_, root)| root.tool).chain([context.tool]);
+        let networks = networks(context, tools, PackagesFrom::Registries)?;
+        let request = VerifyPublishedRequest {
+            providers: VerifyLocksRequest {
+                locks: locks.to_vec(),
+                platforms: context.platforms(&self.platform)?,
+                jobs: context.jobs,
+            },
+            modules: sourced(&networks, roots),
+            temporary: temp_dir(context.environment),
+        };
+        let (network, cache) = (&networks[&context.tool], context.cache_to_fill());
+        let fetcher = network.fetcher(reporter, cache.as_ref());
+        Ok(verify_published(&*network.source, &fetcher, request).await)
     }
 
     async fn mirror(
@@ -356,50 +375,64 @@ impl VerifyArgs {
         }
     }
 
-    /// The lock files from `--lock`, or else those of `--recursive` or `--chdir`.
-    async fn lock_sites(&self, context: &Context<'_>) -> Result<Vec<LockSite>, CommandError> {
+    /// The providers' lock files: those of `--lock`, or else those that the root modules have or
+    /// should have.
+    fn lock_sites(&self, context: &Context<'_>, roots: &[NamedRoot]) -> Vec<LockSite> {
         if self.lock.is_empty() {
-            let names = [LOCK_FILE_NAME];
-            let modules = self.root_modules(context, &names).await?.into_iter();
-            return Ok(modules.map(|(name, module)| lock_site(name, &module)).collect());
+            let is_due = |root: &RootModule| {
+                root.dir.join(LOCK_FILE_NAME).exists() || requires_providers(root).unwrap_or(true)
+            };
+            let due = roots.iter().filter(|(_, root)| is_due(root));
+            return due.map(|(name, root)| LockSite::of_root(name.clone(), root)).collect();
         }
-        let name = |file: &PathBuf| (self.lock.len() > 1).then(|| file.display().to_string());
         let site = |file: &PathBuf| LockSite {
-            name: name(file),
+            name: self.name_of(file),
             path: context.path(file),
             tool: context.tool,
             root: None,
         };
-        Ok(self.lock.iter().map(site).collect())
+        let is_module_lock = |file: &Path| {
+            self.registry && file.ends_with(MODULE_LOCK_NAME) && context.path(file).exists()
+        };
+        self.lock.iter().filter(|file| !is_module_lock(file)).map(site).collect()
     }
 
-    /// The root module in `--chdir`. With `--recursive`, all root modules that have one of these
-    /// lock files or should have one.
+    /// The name of a file of `--lock` in reports.
+    fn name_of(&self, file: &Path) -> Option<String> {
+        (self.lock.len() > 1).then(|| file.display().to_string())
+    }
+
+    /// The root modules of `--recursive`, those with the files of `--lock`, or else the one in
+    /// `--chdir`.
     async fn root_modules(
         &self,
         context: &Context<'_>,
-        names: &[&str],
-    ) -> Result<Vec<(Option<String>, RootModule)>, CommandError> {
-        if !self.recursive {
-            return Ok(vec![(None, context.root_module(context.dir.clone(), context.choice()))]);
+        purpose: Purpose,
+    ) -> Result<Vec<NamedRoot>, CommandError> {
+        if self.recursive {
+            let roots = below(context, purpose).await?.into_iter();
+            return Ok(roots
+                .map(|it| (Some(it.name), context.root_module(it.dir, it.tool)))
+                .collect());
         }
-        let roots = below(context, Purpose::Check).await?.into_iter();
-        let modules = roots.map(|root| {
-            let module = context.root_module(root.dir, root.tool);
-            (Some(root.name), module)
-        });
-        let has_lock = |dir: &Path| names.iter().any(|name| dir.join(name).is_file());
-        let (mut locked, others): (Vec<_>, Vec<_>) =
-            modules.partition(|(_, module)| has_lock(&module.dir));
-        if locked.is_empty() {
-            let path = context.dir.join(LOCK_FILE_NAME);
-            return Err(OpError::NoLockFile { path }.into());
+        let mut dirs = BTreeMap::new();
+        for file in &self.lock {
+            let dir = context.path(file.parent().unwrap_or(file));
+            dirs.entry(dir).or_insert_with(|| self.name_of(file));
         }
-        // If a root module requires providers, a missing lock file is an error.
-        let is_unlocked = |module: &RootModule| requires_providers(module).unwrap_or(true);
-        locked.extend(others.into_iter().filter(|(_, module)| is_unlocked(module)));
-        Ok(locked)
+        if dirs.is_empty() {
+            dirs.insert(context.dir.clone(), None);
+        }
+        let root = |(dir, name)| (name, context.root_module(dir, context.choice()));
+        Ok(dirs.into_iter().map(root).collect())
     }
+}
+
+fn sourced<'n>(networks: &'n BTreeMap<Tool, Network>, roots: &[NamedRoot]) -> Vec<SourcedRoot<'n>> {
+    let sourced = |(name, root): &NamedRoot| {
+        Some(networks.get(&root.tool)?.sourced(name.clone(), root.clone()))
+    };
+    roots.iter().filter_map(sourced).collect()
 }
 
 /// The mirror to verify without a lock file.
@@ -412,15 +445,6 @@ fn whole_mirror(context: &Context<'_>, mirror: &str) -> Result<MirrorStore, Comm
         ));
     }
     context.mirror(Path::new(mirror))
-}
-
-fn lock_site(name: Option<String>, module: &RootModule) -> LockSite {
-    LockSite {
-        name,
-        path: module.dir.join(LOCK_FILE_NAME),
-        tool: module.tool,
-        root: Some(module.clone()),
-    }
 }
 
 /// How many files to read and hash at once: `--jobs`, or else the number of processors, because

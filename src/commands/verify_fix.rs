@@ -13,9 +13,8 @@ use crate::document::LOCK_FILE_NAME;
 use crate::http::Purpose;
 use crate::ops::module_mirror::{MirrorModulesRequest, fix_modules};
 use crate::ops::{
-    Finding, FindingKind, FixMirrorRequest, InstallTreeRequest, Kinds, LockMode, MissingPackages,
-    OpError, Remedy, SourcedRoot, Summary, TreeSummary, Verification, fix_mirror, install_tree,
-    make_executable,
+    Finding, FixMirrorRequest, InstallTreeRequest, Kinds, LockMode, MissingPackages, OpError,
+    Remedy, Summary, TreeSummary, Verification, fix_mirror, install_tree,
 };
 use crate::store::{MirrorStore, ProofRules};
 use crate::ui::ProgressReporter;
@@ -61,22 +60,19 @@ impl Fixing<'_> {
     }
 
     /// Reinstalls the providers and modules with findings, as locked, without changing the lock
-    /// files. Makes plugins executable in place.
+    /// files.
     pub(super) async fn install(
         &self,
         modules: &[(Option<String>, RootModule)],
         platforms: &BTreeSet<Platform>,
         found: &Verification,
     ) -> Result<Vec<OpError>, CommandError> {
-        let is_to_install = |finding: &Finding| {
-            finding.kind != FindingKind::NotExecutable && finding.remedy() == Remedy::Mend
-        };
+        let is_to_install = |finding: &Finding| finding.remedy() == Remedy::Mend;
         let is_found = |of_modules: bool| {
             let mut to_install = found.findings.iter().filter(|it| is_to_install(it));
             to_install.any(|it| it.subject.module.is_some() == of_modules)
         };
-        let failures = modules.iter().flat_map(|(_, it)| make_executable(found, &it.data_dir));
-        let mut failures: Vec<OpError> = failures.collect();
+        let mut failures = Vec::new();
         if is_found(true) {
             // Modules without a lock entry are already reported, and must not stop the others.
             // Modules are the same on all platforms, so one platform is enough.
@@ -110,15 +106,7 @@ impl Fixing<'_> {
         let cache = self.context.cache_to_fill();
         for platform in platforms {
             let roots = modules.iter().filter_map(|(name, module)| {
-                let network = networks.get(&module.tool)?;
-                Some(SourcedRoot {
-                    name: name.clone(),
-                    module: module.clone(),
-                    source: &*network.source,
-                    modules: &network.modules,
-                    overridden: &network.dev_overrides,
-                    plugin_cache: network.plugin_cache.as_ref(),
-                })
+                Some(networks.get(&module.tool)?.sourced(name.clone(), module.clone()))
             });
             let request = InstallTreeRequest {
                 roots: roots.collect(),

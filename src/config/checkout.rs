@@ -98,13 +98,6 @@ pub fn place_in_repository(path: &Path) -> String {
     place.unwrap_or(&path).display().to_string()
 }
 
-/// Like [`repository`], unless somebody else owns it. Another user can put `.git` into a directory like
-/// `/tmp`.
-pub(super) fn own_repository(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {
-    let dir = dir.canonicalize().ok()?;
-    repository(&dir, home).filter(|top| disk::have_same_owner(&top.join(".git"), &dir))
-}
-
 /// Whether the repository in `top` is a submodule of the one in `above`.
 fn is_submodule(top: &Path, above: &Path) -> bool {
     let file = disk::read_capped(&top.join(".git"), LINK_CAP).unwrap_or_default();
@@ -174,21 +167,6 @@ mod tests {
         ] {
             let full = top.join("repository").join(path);
             assert_eq!(Checkout::default().contains(&full), is_inside, "{path}");
-        }
-    }
-
-    #[cfg(unix)]
-    #[test]
-    fn repository_belongs_to_whoever_made_the_link_to_it() {
-        let root = tempfile::tempdir().unwrap();
-        let (dir, link) = (root.path().join("infra"), root.path().join(".git"));
-        fs::create_dir(&dir).unwrap();
-        // `/` belongs to the administrator, the link to this user.
-        std::os::unix::fs::symlink("/", &link).unwrap();
-        assert!(own_repository(&dir, None).is_some());
-        // Only the administrator can give it away.
-        if std::os::unix::fs::lchown(&link, Some(12345), None).is_ok() {
-            assert_eq!(own_repository(&dir, None), None);
         }
     }
 

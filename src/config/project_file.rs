@@ -13,7 +13,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::config::checkout::own_repository;
+use crate::config::checkout::repository;
 use crate::disk::{self, Boundary, BoundaryError, DiskError};
 use crate::document::{HclFileError, PROJECT_FILE_NAME, ProjectFile};
 use crate::failure::{Advice, ExitCode, Failure};
@@ -51,7 +51,7 @@ impl FoundProjectFile {
     /// Reads the file that the user named.
     pub fn named(path: PathBuf, home: Option<&Path>) -> Result<Self, ProjectFileError> {
         let mut links = path.ancestors().filter(|it| it.is_symlink());
-        if let Some(top) = links.find_map(|link| own_repository(link.parent()?, home)) {
+        if let Some(top) = links.find_map(|link| repository(link.parent()?, home)) {
             return Self::in_repository(path, &top);
         }
         let bytes = disk::read_capped(&path, MOST_BYTES)?;
@@ -62,7 +62,7 @@ impl FoundProjectFile {
     /// repository, only `dir` counts. `home` is the user's home directory.
     pub fn around(dir: &Path, home: Option<&Path>) -> Result<Option<Self>, ProjectFileError> {
         let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
-        let top = own_repository(&dir, home).unwrap_or_else(|| dir.clone());
+        let top = repository(&dir, home).unwrap_or_else(|| dir.clone());
         let above = dir.ancestors().take_while(|dir| dir.starts_with(&top));
         let mut files = above.map(|dir| dir.join(PROJECT_FILE_NAME));
         let Some(path) = files.find(|file| file.symlink_metadata().is_ok()) else {

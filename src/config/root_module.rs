@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
 use crate::address::{Platform, Tool};
-use crate::config::checkout::{own_repository, repository};
+use crate::config::checkout::repository;
 use crate::config::clean_dir::clean_dir;
 use crate::config::static_files::{add_values_of_files, add_values_of_named_file};
 use crate::config::values::{Files, Given, Inputs, Withheld};
@@ -71,7 +71,7 @@ impl RootModule {
             Some((name.to_owned(), value.to_owned()))
         });
         let home = home_dir(environment);
-        let found = own_repository(&dir, home.as_deref());
+        let found = repository(&dir, home.as_deref());
         let data_dir = data_dir_of(&dir, repository(&dir, None).as_deref(), environment);
         let repository = Boundary::of(found.as_deref().unwrap_or(&dir));
         let repository = repository.without(closed_data_dirs(&dir, &data_dir, environment));

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::address::{Hostname, Tool};
-use crate::config::checkout::own_repository;
+use crate::config::checkout::repository;
 use crate::config::cli_config::tofu_settings;
 use crate::config::{Environment, scan};
 use crate::disk;
@@ -142,7 +142,7 @@ fn signs_in_lock_file(dir: &Path) -> Signs {
 /// Files that select tool versions, from the nearest directory that has any, up to the root of the
 /// repository.
 fn version_files(dir: &Path) -> Signs {
-    let top = own_repository(dir, None);
+    let top = repository(dir, None);
     let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
     let top = top.unwrap_or_else(|| dir.clone());
     let above = dir.ancestors().take_while(|dir| dir.starts_with(&top));

@@ -4,7 +4,6 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::disk::copy::copy_mode;
 use crate::disk::place::place_file;
 use crate::disk::system::DirPair;
 use crate::disk::{DiskError, Placement, system};
@@ -50,9 +49,10 @@ fn visit(
         if kind.is_symlink() {
             copy_link(&source, &target)?;
         } else if kind.is_dir() {
-            fs::create_dir(&target).map_err(DiskError::on("create the directory", &target))?;
+            let created =
+                system::create_dir_like(&entry.metadata().map_err(unreadable())?, &target);
+            created.map_err(DiskError::on("create the directory", &target))?;
             visit(&source, &target, file)?;
-            copy_mode(&entry.metadata().map_err(unreadable())?, &target)?;
         } else if kind.is_file() {
             file(&source, &target)?;
         } else {

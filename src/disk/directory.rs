@@ -5,8 +5,6 @@ use std::fs::{self, File};
 use std::io;
 use std::path::Path;
 
-#[cfg(unix)]
-use crate::disk::flatten::flatten;
 use crate::disk::system;
 use crate::disk::temp::{UseMarker, builder, parent_of};
 use crate::disk::{DiskError, FileLock, RootedPath};
@@ -39,8 +37,6 @@ fn remove(path: &Path) -> io::Result<()> {
     // On Windows, a link to a directory is removed like a directory. The standard library removes
     // both without following links.
     if kind.is_dir() || (cfg!(windows) && kind.is_symlink() && path.is_dir()) {
-        #[cfg(unix)]
-        flatten(path)?;
         fs::remove_dir_all(path)
     } else {
         fs::remove_file(path)
@@ -65,8 +61,7 @@ impl TempDir {
         Self::create(&builder(), parent_of(target))
     }
 
-    /// Creates an empty directory in `dir` that only its owner can access (mode 0700), for secrets
-    /// and for files that others must not change.
+    /// Creates an empty directory in `dir` that only its owner can access (mode 0700), for secrets.
     pub fn create_private_in(dir: &RootedPath) -> Result<Self, DiskError> {
         create_dir_all(dir)?;
         let mut builder = builder();
@@ -110,7 +105,7 @@ fn lock_dir(path: &Path, marker: &mut UseMarker) -> Result<Option<FileLock>, Dis
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         opened => opened.map_err(DiskError::on("open", path))?,
     };
-    Ok(marker.mark(&dir, path)?.then(|| FileLock::held(Some(dir))))
+    Ok(marker.mark(&dir, path).then(|| FileLock::held(Some(dir))))
 }
 
 /// Moves the directory `from` to `to`, which may be missing, a directory, a file or a link.
@@ -137,7 +132,22 @@ pub fn move_dir(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
     if takes_a_free_place(from, to)? {
         return Ok(());
     }
-    replace(from, to)
+    match replace(from, to) {
+        Err(error) if error.source.kind() == io::ErrorKind::CrossesDevices => {
+            remove_and_rename(from, to)
+        }
+        replaced => replaced,
+    }
+}
+
+/// Replaces a directory in a layer of a container image, which overlayfs can remove but not rename.
+fn remove_and_rename(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
+    let beside = TempDir::create_beside(to)?;
+    let new = beside.path().join("new");
+    // If `from` really is on another file system, this fails before anything is removed.
+    fs::rename(from, &new).map_err(DiskError::on("replace", to))?;
+    remove_all(to)?;
+    fs::rename(&new, to).map_err(DiskError::on("replace", to))
 }
 
 fn replace(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
@@ -201,7 +211,7 @@ mod tests {
     #[test]
     fn replaces_a_directory_whole() {
         type Replace = fn(&Path, &RootedPath) -> Result<(), DiskError>;
-        for replace in [rename_dir as Replace, rename_in_two_steps] {
+        for replace in [rename_dir as Replace, rename_in_two_steps, remove_and_rename] {
             let root = tempfile::tempdir().unwrap();
             let (from, target) = (
                 RootedPath::new(root.path()).join("from"),
@@ -256,26 +266,6 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn directories_in_each_other_without_end_are_removed() {
-        use rustix::fs::{CWD, Mode, OFlags, mkdirat, openat};
-
-        let root = tempfile::tempdir().unwrap();
-        let target = RootedPath::new(root.path()).join("target");
-        fs::create_dir(&target).unwrap();
-        let open = |dir: &dyn std::os::fd::AsFd, name: &Path| {
-            openat(dir, name, OFlags::DIRECTORY, Mode::empty()).unwrap()
-        };
-        let mut deepest = open(&CWD, &target);
-        for _ in 0..20_000 {
-            mkdirat(&deepest, "d", Mode::RWXU).unwrap();
-            deepest = open(&deepest, Path::new("d"));
-        }
-        remove_dir_all(&target).unwrap();
-        assert!(!target.exists());
-    }
-
-    #[cfg(unix)]
-    #[test]
     fn a_private_directory_is_closed_to_others() {
         use std::os::unix::fs::PermissionsExt;
 
@@ -304,7 +294,7 @@ mod tests {
     #[test]
     fn replaces_a_link_and_not_what_it_points_to() {
         type Replace = fn(&Path, &RootedPath) -> Result<(), DiskError>;
-        for replace in [rename_dir as Replace, rename_in_two_steps] {
+        for replace in [rename_dir as Replace, rename_in_two_steps, remove_and_rename] {
             let root = tempfile::tempdir().unwrap();
             let (link, outside) = (
                 RootedPath::new(root.path()).join("link"),

@@ -3,7 +3,6 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::disk::foreign::ForeignLink;
 use crate::disk::rooted_path::LinkOnTheWay;
 use crate::disk::system;
 use crate::failure::{Advice, ExitCode, Failure};
@@ -70,12 +69,7 @@ pub fn hint(source: &io::Error) -> Option<&'static str> {
         && cause.is::<LinkOnTheWay>()
     {
         return Some(
-            "remove the link; if you created it, specify its target directory instead (for `.terraform`, set `TF_DATA_DIR`)",
-        );
-    }
-    if source.get_ref().is_some_and(<dyn std::error::Error + Send + Sync>::is::<ForeignLink>) {
-        return Some(
-            "if you meant to use that file, replace the link with a copy, or name the file itself",
+            "remove the link, or name its target instead; `TF_DATA_DIR` moves `.terraform`, and `TF_PLUGIN_CACHE_DIR` keeps providers in a plugin cache",
         );
     }
     if system::is_out_of_handles(source) {

@@ -14,9 +14,8 @@
 //! | the name of a Windows device or stream | [`SafePath`] refuses it on Windows |
 //! | a planted symbolic link below a directory that the user specified redirects writes | everything that writes, deletes or locks takes a [`RootedPath`], which refuses links on the way |
 //! | a symbolic link in place of a directory to delete | [`remove_dir_all`] removes the link, never its target |
-//! | endlessly nested directories exhaust the stack | [`remove_dir_all`] and [`stamps_below`] do not recurse into each of them |
+//! | endlessly nested directories exhaust the stack | [`stamps_below`] does not recurse into each of them |
 //! | a link in a downloaded tree points outside | [`detach`] refuses it, and [`Boundary`] does not read it |
-//! | a link that takes the place of a directory while it is copied | [`copy_tree`] opens each file without following links |
 //! | a file too large for memory | [`read_capped`] stops at its cap |
 //! | a symbolic link with the name of a partial download | [`TempFile::continue_beside`] compares file and name after opening, and writes to its own file instead |
 //! | a pipe with the name of a temporary file blocks the clean-up | [`remove_stale_temps`] opens only regular files and directories |
@@ -33,9 +32,6 @@ mod error;
 mod executable;
 mod file_tree;
 mod fill;
-#[cfg(unix)]
-mod flatten;
-mod foreign;
 mod link;
 mod list;
 mod lock;
@@ -71,14 +67,13 @@ pub use error::{DiskError, RemoteFault, hint};
 pub use executable::{create_new_file, is_executable, make_executable};
 pub use file_tree::{Clients, Entry, EntryKind, FileTree, LocalCopy, Target, TreeFile, place_in};
 pub use fill::{fill_dir, is_free_for_dir, staging_for_dir};
-pub use foreign::{InnerLinks, refuse_foreign_below, refuse_foreign_way, resolve_source};
 pub use link::link_dir;
 pub use list::{file_names, sorted_entries};
 pub use lock::{FileLock, stop_waiting};
 pub use partial::{digest_of_partial, partial_name};
 pub use place::{Placement, copy_into, link_tree, place_tree};
-pub use private_dir::{StickyBit, close_dir, create_private_dir_all, is_written_by_others};
-pub use read::{open_file, read_capped, read_own};
+pub use private_dir::{create_private_dir_all, is_world_writable};
+pub use read::{open_file, read_capped};
 pub use read_buffer::{AlignedReader, ReadBuffer};
 pub use record_lock::RecordLock;
 pub use resolve::{resolve_links, with_slashes};
@@ -87,10 +82,10 @@ pub use safe_path::{SafePath, SafePathError};
 pub use space::require_space;
 pub use stale::{has_temps_in_use, remove_stale_temps, remove_stale_temps_below};
 pub use stamp::{FileStamp, dirs_below, seal_below, stamps_below, touch, wait_for_clock};
-pub use system::{have_same_owner, link_to_dir};
+pub use system::link_to_dir;
 pub use temp::{TempFile, is_temp_file};
 pub use time_budget::{InTime, TimeBudget, TimedStep, follow_links};
 pub use tree::{TreeContent, copy_whole_tree, tree_content};
-pub use wait::{when_downloaded, when_free};
+pub use wait::when_free;
 pub use way::{Way, real_path};
 pub use write::{write_all_atomically, write_atomically, write_atomically_private};

@@ -3,10 +3,6 @@
 //! Such a file is named after the expected digest of the complete file, so the process that
 //! continues it knows what to verify. It is locked while a process writes to it. Other processes
 //! then use a temporary file of their own.
-//!
-//! In a shared directory, another user may have created the file in order to change its bytes after
-//! they are verified. Files of another user, and files that others can write to, are therefore
-//! ignored.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io;
@@ -16,7 +12,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use tempfile::{NamedTempFile, TempPath};
 
 use crate::disk::system;
-use crate::disk::temp::{TEMP_PREFIX, TempFile, builder, parent_of};
+use crate::disk::temp::{TEMP_PREFIX, TempFile, parent_of};
 use crate::disk::{DiskError, RootedPath};
 use crate::hash::Sha256Digest;
 
@@ -98,7 +94,7 @@ impl TempFile {
         match claim(&path).map_err(DiskError::on("open", &path))? {
             Claim::Ours(file) => Self::continuing(file, path).map(Some),
             Claim::Busy => Ok(None),
-            Claim::Foreign => Self::create_beside(target).map(Some),
+            Claim::Unusable => Self::create_beside(target).map(Some),
         }
     }
 
@@ -119,8 +115,8 @@ enum Claim {
     Ours(File),
     /// Another process has locked it.
     Busy,
-    /// Other users may be able to write to it.
-    Foreign,
+    /// It is not a regular file, or this user cannot write to it or lock it.
+    Unusable,
 }
 
 /// Opens and locks the file at `path`.
@@ -131,7 +127,7 @@ fn claim(path: &Path) -> io::Result<Claim> {
     let file = match options.open(path) {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => match reopen(path) {
             Ok(Some(file)) => file,
-            Ok(None) => return Ok(Claim::Foreign),
+            Ok(None) => return Ok(Claim::Unusable),
             // Its writer has just moved it into place.
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Claim::Busy),
             Err(error) => return Err(error),
@@ -143,23 +139,18 @@ fn claim(path: &Path) -> io::Result<Claim> {
         Ok(()) if !system::is_at(&file, path) => Claim::Busy,
         Ok(()) => Claim::Ours(file),
         Err(TryLockError::WouldBlock) => Claim::Busy,
-        Err(TryLockError::Error(_)) => Claim::Foreign,
+        Err(TryLockError::Error(_)) => Claim::Unusable,
     })
 }
 
-/// Opens an existing file, if only this user can write to it and it has no hard links.
+/// Opens an existing file, if it is a regular one and this user can write to it.
 fn reopen(path: &Path) -> io::Result<Option<File>> {
     // Opening a pipe could block.
-    let found = path.symlink_metadata()?;
-    if !found.is_file() || system::has_other_names(&found) {
+    if !path.symlink_metadata()?.is_file() {
         return Ok(None);
     }
     match OpenOptions::new().read(true).write(true).open(path) {
-        Ok(file) => {
-            let made_here = builder().tempfile_in(parent_of(path))?;
-            let is_ours = system::is_written_by_owner_of(&file, made_here.as_file());
-            Ok(is_ours.then_some(file))
-        }
+        Ok(file) => Ok(Some(file)),
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Ok(None),
         Err(error) => Err(error),
     }
@@ -181,16 +172,6 @@ mod tests {
 
     fn names(root: &tempfile::TempDir) -> usize {
         fs::read_dir(root.path()).unwrap().count()
-    }
-
-    #[test]
-    fn part_that_is_another_file_as_well_is_left_alone() {
-        let root = tempfile::tempdir().unwrap();
-        let other = root.path().join("other");
-        fs::write(&other, "good").unwrap();
-        fs::hard_link(&other, root.path().join(partial_name(DIGEST))).unwrap();
-        part(&root).write_all(b"evil").unwrap();
-        assert_eq!(fs::read(other).unwrap(), b"good");
     }
 
     #[test]
@@ -246,19 +227,6 @@ mod tests {
             || (0..2000).for_each(|_| drop(TempFile::claim_beside(&target, DIGEST).unwrap()));
         std::thread::scope(|scope| (0..4).for_each(|_| drop(scope.spawn(claim))));
         assert_eq!(names(&root), 0);
-    }
-
-    #[test]
-    fn a_part_that_others_may_write_is_left_alone() {
-        use std::os::unix::fs::PermissionsExt;
-
-        let root = tempfile::tempdir().unwrap();
-        part(&root).write_all(&vec![1; 1 << 20]).unwrap();
-        let path = part(&root).path().to_owned();
-        for (mode, is_taken) in [(0o666, false), (0o664, false), (0o644, true), (0o600, true)] {
-            fs::set_permissions(&path, fs::Permissions::from_mode(mode)).unwrap();
-            assert_eq!(part(&root).path() == path, is_taken, "{mode:o}");
-        }
     }
 
     #[test]

@@ -14,24 +14,10 @@ pub fn create_private_dir_all(path: &Path) -> Result<(), DiskError> {
     builder.create(path).map_err(DiskError::on("create the directory", path))
 }
 
-/// How to treat a directory with the sticky bit, where others can add files but not change those of
-/// the owner.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum StickyBit {
-    /// As private, because only the owner's files are read there.
-    Suffices,
-    /// As shared, because files from others would be mistaken for the owner's.
-    Ignored,
-}
-
-/// Whether anyone except this user and the administrator can write to a directory or owns it.
-pub fn is_written_by_others(dir: &Path, sticky: StickyBit) -> Result<bool, DiskError> {
-    system::is_written_by_others(dir, sticky).map_err(DiskError::on("access", dir))
-}
-
-/// Removes all permissions on a directory except those of its owner.
-pub fn close_dir(dir: &Path) -> Result<(), DiskError> {
-    system::close_dir(dir).map_err(DiskError::on("set the mode of", dir))
+/// Whether every user can add, replace and remove the entries of a directory.
+pub fn is_world_writable(dir: &Path) -> bool {
+    const OTHERS_WRITE: u32 = 0o002;
+    dir.metadata().is_ok_and(|found| system::identity(&found).mode & OTHERS_WRITE != 0)
 }
 
 #[cfg(unix)]
@@ -51,22 +37,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn directories_of_a_group_are_told_from_those_of_their_owner() {
+    fn a_group_is_not_the_world() {
         let root = tempfile::tempdir().unwrap();
-        for (mode, sticky, expected) in [
-            (0o755, StickyBit::Ignored, false),
-            (0o775, StickyBit::Ignored, true),
-            (0o757, StickyBit::Suffices, true),
-            (0o1777, StickyBit::Suffices, false),
-            (0o1777, StickyBit::Ignored, true),
-        ] {
-            let mode = std::fs::Permissions::from_mode(mode);
-            std::fs::set_permissions(root.path(), mode.clone()).unwrap();
-            let found = is_written_by_others(root.path(), sticky).unwrap();
-            assert_eq!(found, expected, "{mode:?} {sticky:?}");
+        for (mode, expected) in [(0o755, false), (0o2775, false), (0o757, true), (0o1777, true)] {
+            std::fs::set_permissions(root.path(), PermissionsExt::from_mode(mode)).unwrap();
+            assert_eq!(is_world_writable(root.path()), expected, "{mode:o}");
         }
-        close_dir(root.path()).unwrap();
-        assert!(!is_written_by_others(root.path(), StickyBit::Ignored).unwrap());
     }
 
     #[test]

@@ -4,7 +4,7 @@ use std::fs::{File, Metadata};
 use std::io::{self, Read};
 use std::path::Path;
 
-use crate::disk::{DiskError, RootedPath, StickyBit, system};
+use crate::disk::DiskError;
 
 /// The directories of system devices and of the shell's own pipes (`<(COMMAND)`).
 const OF_THE_SYSTEM: [&str; 2] = ["/dev", "/proc"];
@@ -17,19 +17,6 @@ const OF_ALL_USERS: &str = "/dev/shm";
 /// place of a file to make the read wait forever.
 pub fn read_capped(path: &Path, cap: u64) -> Result<Vec<u8>, DiskError> {
     read(path, cap).map_err(DiskError::on("read", path))
-}
-
-/// Like [`read_capped`], but fails if another user may have written the file or chosen its name.
-pub fn read_own(path: &RootedPath, cap: u64) -> Result<Vec<u8>, DiskError> {
-    let is_foreign = |it: Metadata| it.is_symlink() || system::is_anothers(&it);
-    let is_open = |it| system::is_open_to_others(path, &it, StickyBit::Ignored);
-    let mut way = path.ancestors().take_while(|it| *it != path.root());
-    if way.any(|it| it.symlink_metadata().is_ok_and(is_foreign))
-        || path.symlink_metadata().is_ok_and(is_open)
-    {
-        return Err(DiskError::on("trust", path)(io::Error::other("others could have written it")));
-    }
-    read_capped(path, cap)
 }
 
 /// Checks a file before reading. Reading a pipe or device that was put in place of a file might
@@ -47,14 +34,10 @@ fn is_of_the_system(path: &Path) -> bool {
 }
 
 /// Opens a file that ends at the size that it reports, so that limits for sizes hold. A link may point to a
-/// system file, which reports none and may never end. Does not wait for another user to release a file.
+/// system file, which reports none and may never end.
 pub fn open_file(path: &Path) -> io::Result<io::Take<File>> {
-    let (found, mut options) = (look(path)?, File::options());
-    // Another user may have exchanged it by now, whatever was found.
-    if !is_of_the_system(path) {
-        system::never_wait(&mut options);
-    }
-    Ok(options.read(true).open(path)?.take(found.len()))
+    let found = look(path)?;
+    Ok(File::open(path)?.take(found.len()))
 }
 
 pub(super) fn read(path: &Path, cap: u64) -> io::Result<Vec<u8>> {
@@ -77,21 +60,10 @@ pub(super) fn read(path: &Path, cap: u64) -> io::Result<Vec<u8>> {
 mod tests {
     use super::*;
 
-    #[cfg(unix)]
-    #[test]
-    fn file_that_others_can_write_is_not_ones_own() {
-        use std::os::unix::fs::PermissionsExt as _;
-
-        let file = tempfile::NamedTempFile::new().unwrap();
-        read_own(&RootedPath::of_file(file.path()), 1).unwrap();
-        file.as_file().set_permissions(std::fs::Permissions::from_mode(0o646)).unwrap();
-        read_own(&RootedPath::of_file(file.path()), 1).unwrap_err();
-    }
-
     #[cfg(target_os = "linux")]
     #[test]
     fn system_file_behind_a_link_has_only_the_size_that_it_reports() {
-        use crate::disk::{TempFile, copy_hashed, sha256};
+        use crate::disk::{RootedPath, TempFile, copy_hashed, sha256};
 
         let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         let link = from.path().join("link");
@@ -141,19 +113,5 @@ mod tests {
         let error = read_capped(&root.path().join("none"), 1).unwrap_err();
         assert_eq!(error.path, root.path().join("none"));
         assert_eq!(error.source.kind(), io::ErrorKind::NotFound);
-    }
-
-    #[cfg(unix)]
-    #[test]
-    fn a_file_of_another_user_or_behind_a_link_is_not_ones_own() {
-        let root = tempfile::tempdir().unwrap();
-        let root = RootedPath::new(root.path());
-        let file = root.join("a/b/file");
-        crate::disk::write_atomically(&file, b"").unwrap();
-        std::os::unix::fs::symlink("a", &*root.join("link")).unwrap();
-        assert!(read_own(&file, 1).is_ok() && read_own(&root.join("link/b/file"), 1).is_err());
-        // Only the administrator can give files away.
-        let is_given = std::os::unix::fs::chown(&*root.join("a"), Some(65534), None).is_ok();
-        assert_eq!(read_own(&file, 1).is_err(), is_given);
     }
 }

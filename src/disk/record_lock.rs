@@ -10,9 +10,9 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use crate::disk::lock::{Lockers, judged, open};
+use crate::disk::lock::{judged, open};
 use crate::disk::temp::parent_of;
-use crate::disk::{DiskError, RootedPath, StickyBit, is_written_by_others, system};
+use crate::disk::{DiskError, RootedPath, system};
 
 /// The files that this process has locked or is about to lock.
 static CLAIMED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
@@ -34,10 +34,7 @@ impl RecordLock {
         let Some(claim) = Claim::of(path) else {
             return Ok(None);
         };
-        // A lock that only this user needs must not be open to others, who could hold it forever.
-        let is_shared = is_written_by_others(parent_of(path), StickyBit::Ignored);
-        let lockers = if is_shared.unwrap_or(true) { Lockers::Users } else { Lockers::Owner };
-        let file = open(path, lockers)?;
+        let file = open(path)?;
         let locked = judged(system::try_record_lock(&file), path)?;
         Ok(locked.map(|done| Self { _file: done.then_some(file), _claim: claim }))
     }

@@ -13,7 +13,7 @@ use std::path::{Component, Path, PathBuf};
 
 use crate::disk::DiskError;
 
-/// A symbolic link on the way to a file.
+/// A symbolic link on the way to a file. Writing through it would break promise 2.
 #[derive(Debug, thiserror::Error)]
 #[error("it is a symbolic link, which could point elsewhere")]
 pub(super) struct LinkOnTheWay;
@@ -127,12 +127,6 @@ impl RootedPath {
         // The standard library cannot create `new/.`.
         let root = self.root.components().as_path();
         fs::create_dir_all(root).map_err(DiskError::on("create the directory", root))
-    }
-
-    /// The same path, with the links on the way to its root resolved.
-    pub(super) fn with_real_root(&self) -> Result<PathBuf, DiskError> {
-        let root = fs::canonicalize(&self.root).map_err(DiskError::on("access", &self.root))?;
-        Ok(root.join(self.path.strip_prefix(&self.root).unwrap_or(&self.path)))
     }
 
     /// The directories between the root and the path, from the top.

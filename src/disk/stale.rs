@@ -24,10 +24,6 @@ const OLD: Duration = Duration::from_secs(24 * 60 * 60);
 pub fn remove_stale_temps(dir: &RootedPath) -> Result<usize, DiskError> {
     let mut removed = 0;
     dir.refuse_links()?;
-    // Anybody could give a directory of this user the name of a leftover.
-    if system::is_open_to_all(dir) {
-        return Ok(0);
-    }
     for entry in fs::read_dir(dir).map_err(DiskError::on("read the directory", dir))? {
         let entry = entry.map_err(DiskError::on("read the directory", dir))?;
         // The lock is held until the leftover is removed, so that its name is not reused before.
@@ -90,11 +86,8 @@ fn least_age(entry: &DirEntry) -> Option<Duration> {
 fn claim(entry: &DirEntry, age: Duration) -> Option<FileLock> {
     let metadata = entry.metadata().ok()?;
     // Opening a pipe or device could block. This program creates neither those nor links.
-    // In a directory for everybody, such as `/tmp`, another user could exchange their own entry for a
-    // link while it is removed.
-    let is_ours = !system::is_anothers(&metadata);
     let is_ordinary = metadata.is_file() || metadata.is_dir();
-    if !is_ours || !is_ordinary || !is_older_than(&metadata, age) {
+    if !is_ordinary || !is_older_than(&metadata, age) {
         return None;
     }
     match lock(&entry.path()) {
@@ -108,7 +101,6 @@ fn claim(entry: &DirEntry, age: Duration) -> Option<FileLock> {
 
 fn lock(path: &Path) -> Result<File, TryLockError> {
     let mut options = OpenOptions::new();
-    // Another user may have replaced it with a pipe since.
     system::follow_no_link(options.read(true));
     let file = options.open(path).map_err(TryLockError::Error)?;
     file.try_lock()?;

@@ -44,11 +44,6 @@ impl FileStamp {
         read().map_err(DiskError::on("access", path))
     }
 
-    /// Whether both stamps belong to the same, unchanged file. It may have more hard links by now.
-    pub fn is_same_file(&self, other: &Self) -> bool {
-        self.inode != 0 && Self { changed_ns: other.changed_ns, ..*self } == *other
-    }
-
     /// Whether the file is old enough that a later change must have another stamp. Never true on
     /// systems that do not report change times.
     pub fn is_settled(&self) -> bool {
@@ -116,19 +111,24 @@ pub fn wait_for_clock() {
 }
 
 /// Dates all files below `dir` back by a few seconds and returns their stamps. Any later write then
-/// changes a file's stamp.
+/// changes a file's stamp. Files whose time cannot be set keep it.
 pub fn seal_below(dir: &Path) -> Result<BTreeMap<String, FileStamp>, DiskError> {
     let time = SystemTime::now() - BACK;
     for name in stamps_below(dir)?.keys() {
-        set_modified(&dir.join(name), time)?;
+        set_modified(&dir.join(name), time).unwrap_or_else(|error| log_failure(&error));
     }
     stamps_below(dir)
 }
 
-/// Sets the modification time of the file at `path` to now. Creates the file if it is missing.
-pub fn touch(path: &RootedPath) -> Result<(), DiskError> {
-    path.refuse_all_links()?;
-    set_modified(path, SystemTime::now())
+/// Sets the modification time of the file at `path` to now. Creates the file if it is missing. A
+/// failure is only logged: the file may be read-only, or belong to another user.
+pub fn touch(path: &RootedPath) {
+    let touched = path.refuse_all_links().and_then(|()| set_modified(path, SystemTime::now()));
+    touched.unwrap_or_else(|error| log_failure(&error));
+}
+
+fn log_failure(error: &DiskError) {
+    log::debug!("{error}: {}", error.source);
 }
 
 fn set_modified(path: &Path, time: SystemTime) -> Result<(), DiskError> {

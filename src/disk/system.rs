@@ -3,8 +3,6 @@
 use std::io;
 use std::path::Path;
 
-use crate::disk::StickyBit;
-
 /// Who can read a new file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Readers {
@@ -191,208 +189,6 @@ pub(super) fn identity(metadata: &std::fs::Metadata) -> Identity {
     }
 }
 
-/// Whether anyone except this user and the administrator can write to the directory or owns it.
-#[cfg(unix)]
-pub(super) fn is_written_by_others(dir: &Path, sticky: StickyBit) -> io::Result<bool> {
-    use std::os::unix::fs::MetadataExt;
-
-    const OTHERS_WRITE: u32 = 0o022;
-    const STICKY: u32 = 0o1000;
-    let found = std::fs::symlink_metadata(dir)?;
-    let is_guarded = sticky == StickyBit::Suffices && found.mode() & STICKY != 0;
-    Ok(is_anothers(&found) || (found.mode() & OTHERS_WRITE != 0 && !is_guarded))
-}
-
-/// Whether every user can rename what is in a directory, also what belongs to others.
-#[cfg(unix)]
-pub(super) fn is_open_to_all(dir: &Path) -> bool {
-    use std::os::unix::fs::MetadataExt;
-
-    const OTHERS_WRITE: u32 = 0o002;
-    const STICKY: u32 = 0o1000;
-    let mode = dir.metadata().map_or(OTHERS_WRITE, |found| found.mode());
-    mode & OTHERS_WRITE != 0 && mode & STICKY == 0
-}
-
-/// Directories in a user's profile inherit private access lists.
-#[cfg(not(unix))]
-pub(super) fn is_open_to_all(_dir: &Path) -> bool {
-    false
-}
-
-/// Directories in a user's profile inherit private access lists.
-#[cfg(not(unix))]
-pub(super) fn is_written_by_others(_dir: &Path, _sticky: StickyBit) -> io::Result<bool> {
-    Ok(false)
-}
-
-/// Whether a file or directory belongs to someone other than this user and the administrator.
-#[cfg(unix)]
-pub(super) fn is_anothers(metadata: &std::fs::Metadata) -> bool {
-    let owner = std::os::unix::fs::MetadataExt::uid(metadata);
-    owner != 0 && !is_same_id(owner, rustix::process::geteuid().as_raw())
-}
-
-/// Whether two ids certainly mean the same user or group.
-#[cfg(unix)]
-fn is_same_id(one: u32, other: u32) -> bool {
-    static UNMAPPED: std::sync::LazyLock<Option<u32>> = std::sync::LazyLock::new(|| {
-        let read = |path| std::fs::read_to_string(path).ok();
-        // A sandbox may hide the map.
-        let map =
-            cfg!(target_os = "linux").then(|| read("/proc/self/uid_map").unwrap_or_default())?;
-        unmapped_id(&map, read("/proc/sys/kernel/overflowuid").as_deref())
-    });
-    one == other && *UNMAPPED != Some(one)
-}
-
-/// In a user namespace of Linux, all users outside of its `map` have one id.
-#[cfg(unix)]
-fn unmapped_id(map: &str, setting: Option<&str>) -> Option<u32> {
-    const NOBODY: u32 = 65534;
-    let has_all = map.split_whitespace().eq(["0", "0", "4294967295"]);
-    (!has_all).then(|| setting.and_then(|id| id.trim().parse().ok()).unwrap_or(NOBODY))
-}
-
-/// Whether two files or directories belong to the same user, or the first to this one. A link counts
-/// itself, since anybody can link to the files of others.
-#[cfg(unix)]
-pub fn have_same_owner(one: &Path, other: &Path) -> bool {
-    use std::os::unix::fs::MetadataExt as _;
-
-    let owner = |path: &Path| path.symlink_metadata().map(|found| found.uid());
-    match (owner(one), owner(other)) {
-        (Ok(one), Ok(other)) => {
-            is_same_id(one, other) || is_same_id(one, rustix::process::geteuid().as_raw())
-        }
-        (Err(_), _) | (_, Err(_)) => false,
-    }
-}
-
-/// The standard library does not provide owners on this system.
-#[cfg(not(unix))]
-pub fn have_same_owner(_one: &Path, _other: &Path) -> bool {
-    true
-}
-
-/// Whether the owner of `other` can certainly read a file or enter a directory. Their other groups are not
-/// known, and a group or an access control list can have fewer rights than everyone else.
-#[cfg(unix)]
-pub(super) fn is_readable_by_owner_of(path: &Path, other: &std::fs::Metadata) -> bool {
-    use std::os::unix::fs::MetadataExt as _;
-
-    let Ok(found) = path.symlink_metadata() else { return false };
-    let right = if found.is_dir() { 0o1 } else { 0o4 };
-    let needed = if is_same_id(found.gid(), other.gid()) { right << 3 } else { right << 3 | right };
-    (found.mode() & needed == needed && !has_access_list(path))
-        || (is_anothers(&found) && is_same_id(found.uid(), other.uid()))
-}
-
-/// The standard library does not provide owners on this system.
-#[cfg(not(unix))]
-pub(super) fn is_readable_by_owner_of(_path: &Path, _other: &std::fs::Metadata) -> bool {
-    true
-}
-
-/// Whether a file has more than one name (hard links).
-#[cfg(unix)]
-pub(super) fn has_other_names(metadata: &std::fs::Metadata) -> bool {
-    metadata.is_file() && std::os::unix::fs::MetadataExt::nlink(metadata) > 1
-}
-
-/// Files in a user's profile inherit private access lists.
-#[cfg(not(unix))]
-pub(super) fn is_anothers(_metadata: &std::fs::Metadata) -> bool {
-    false
-}
-
-/// The standard library does not provide the number of hard links on this system.
-#[cfg(not(unix))]
-pub(super) fn has_other_names(_metadata: &std::fs::Metadata) -> bool {
-    false
-}
-
-/// Removes all permissions on a directory except those of its owner.
-#[cfg(unix)]
-pub(super) fn close_dir(dir: &Path) -> io::Result<()> {
-    use std::os::unix::fs::PermissionsExt;
-
-    const OTHERS: u32 = 0o077;
-    let mode = std::fs::symlink_metadata(dir)?.permissions().mode();
-    if mode & OTHERS == 0 {
-        return Ok(());
-    }
-    std::fs::set_permissions(dir, std::fs::Permissions::from_mode(mode & !OTHERS))
-}
-
-#[cfg(not(unix))]
-pub(super) fn close_dir(_dir: &Path) -> io::Result<()> {
-    Ok(())
-}
-
-/// Removes all permissions on an open file except those of its owner.
-#[cfg(unix)]
-pub(super) fn close_file(file: &std::fs::File) -> io::Result<()> {
-    use std::os::unix::fs::PermissionsExt;
-
-    const OWNER: u32 = 0o600;
-    let found = file.metadata()?;
-    if found.permissions().mode() & 0o777 == OWNER || has_other_names(&found) {
-        return Ok(());
-    }
-    file.set_permissions(std::fs::Permissions::from_mode(OWNER))
-}
-
-#[cfg(not(unix))]
-pub(super) fn close_file(_file: &std::fs::File) -> io::Result<()> {
-    Ok(())
-}
-
-/// Whether the mode or an access control list lets other users write. A group with this user's number is theirs alone, as many
-/// systems set it up. That of the administrator often has other members.
-#[cfg(unix)]
-pub(super) fn is_open_to_others(path: &Path, found: &std::fs::Metadata, sticky: StickyBit) -> bool {
-    use std::os::unix::fs::MetadataExt;
-
-    let is_own_group = is_same_id(found.gid(), rustix::process::geteuid().as_raw());
-    let others_write = if is_own_group { 0o002 } else { 0o022 };
-    let is_guarded = sticky == StickyBit::Suffices && found.mode() & 0o1000 != 0;
-    // With a list, the group's bits are the most that it allows.
-    let is_open_by_list = found.mode() & 0o020 != 0 && has_access_list(path);
-    (found.mode() & others_write != 0 && !is_guarded) || is_open_by_list
-}
-
-/// Files in a user's profile inherit private access lists.
-#[cfg(not(unix))]
-pub(super) fn is_open_to_others(
-    _path: &Path,
-    _found: &std::fs::Metadata,
-    _sticky: StickyBit,
-) -> bool {
-    false
-}
-
-/// Whether a file has an access control list. It may have inherited one from its directory.
-#[cfg(target_os = "linux")]
-fn has_access_list(path: &Path) -> bool {
-    rustix::fs::getxattr(path, "system.posix_acl_access", &mut [0_u8; 0]).is_ok()
-}
-
-#[cfg(all(unix, not(target_os = "linux")))]
-fn has_access_list(_path: &Path) -> bool {
-    false
-}
-
-/// Makes a new file accessible only to its owner.
-#[cfg(unix)]
-pub(super) fn owners_alone(options: &mut std::fs::OpenOptions) {
-    std::os::unix::fs::OpenOptionsExt::mode(options, 0o600);
-}
-
-/// Files inherit the access list of their directory.
-#[cfg(not(unix))]
-pub(super) fn owners_alone(_options: &mut std::fs::OpenOptions) {}
-
 /// Whether the open file is a regular file and is still the one at `path`.
 #[cfg(unix)]
 pub(super) fn is_at(file: &std::fs::File, path: &Path) -> bool {
@@ -407,24 +203,6 @@ pub(super) fn is_at(file: &std::fs::File, path: &Path) -> bool {
 /// This cannot be determined on this system.
 #[cfg(not(unix))]
 pub(super) fn is_at(_file: &std::fs::File, _path: &Path) -> bool {
-    false
-}
-
-/// Whether the open file has the same owner as `other`, and only the owner can write to it.
-#[cfg(unix)]
-pub(super) fn is_written_by_owner_of(file: &std::fs::File, other: &std::fs::File) -> bool {
-    use std::os::unix::fs::MetadataExt;
-
-    const OTHERS_WRITE: u32 = 0o022;
-    let (Ok(found), Ok(other)) = (file.metadata(), other.metadata()) else {
-        return false;
-    };
-    is_same_id(found.uid(), other.uid()) && found.mode() & OTHERS_WRITE == 0
-}
-
-/// This cannot be determined on this system.
-#[cfg(not(unix))]
-pub(super) fn is_written_by_owner_of(_file: &std::fs::File, _other: &std::fs::File) -> bool {
     false
 }
 
@@ -450,49 +228,6 @@ pub(super) fn follow_no_link(options: &mut std::fs::OpenOptions) {
 /// Creating links requires a privilege on this system.
 #[cfg(not(unix))]
 pub(super) fn follow_no_link(_options: &mut std::fs::OpenOptions) {}
-
-/// Makes opening fail instead of waiting, as for a file on which its owner has a lease.
-#[cfg(unix)]
-pub(super) fn never_wait(options: &mut std::fs::OpenOptions) {
-    use std::os::unix::fs::OpenOptionsExt;
-
-    options.custom_flags(rustix::fs::OFlags::NONBLOCK.bits().cast_signed());
-}
-
-/// Opening never waits on this system.
-#[cfg(not(unix))]
-pub(super) fn never_wait(_options: &mut std::fs::OpenOptions) {}
-
-/// Opens the file or directory at an absolute path for reading. Fails if any part of the path is a link, and
-/// does not block if it is a pipe.
-#[cfg(unix)]
-pub(super) fn open_without_links(path: &Path) -> io::Result<std::fs::File> {
-    use rustix::fs::{Mode, OFlags, open, openat};
-
-    // Needs no permission to list the directory.
-    #[cfg(target_os = "linux")]
-    const PASS: OFlags = OFlags::DIRECTORY.union(OFlags::PATH);
-    #[cfg(not(target_os = "linux"))]
-    const PASS: OFlags = OFlags::DIRECTORY;
-    let usual = OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::NOCTTY | OFlags::CLOEXEC;
-    let mut parts = path.iter();
-    let name = parts.next_back().unwrap_or_default();
-    let mut dir = open("/", usual | PASS, Mode::empty())?;
-    for part in parts {
-        dir = openat(dir, part, usual | PASS, Mode::empty())?;
-    }
-    Ok(openat(dir, name, usual, Mode::empty())?.into())
-}
-
-/// Creating links requires a privilege on this system.
-#[cfg(windows)]
-pub(super) fn open_without_links(path: &Path) -> io::Result<std::fs::File> {
-    use std::os::windows::fs::OpenOptionsExt;
-
-    /// Lets a directory be opened.
-    const BACKUP_SEMANTICS: u32 = 0x0200_0000;
-    std::fs::OpenOptions::new().read(true).custom_flags(BACKUP_SEMANTICS).open(path)
-}
 
 /// Makes a new file executable by everyone whom the umask allows.
 #[cfg(unix)]
@@ -541,9 +276,8 @@ pub(super) fn share_blocks(_from: &std::fs::File, _to: &std::fs::File) -> bool {
 #[cfg(target_os = "linux")]
 pub(super) fn reflink(from: &Path, to: &Path) -> io::Result<bool> {
     let source = std::fs::File::open(from)?;
-    let target = std::fs::File::create_new(to)?;
+    let target = create_like(&source.metadata()?, to)?;
     if share_blocks(&source, &target) {
-        target.set_permissions(mode_of_copy(&source.metadata()?, &target.metadata()?))?;
         return Ok(true);
     }
     drop(target);
@@ -615,27 +349,34 @@ pub(super) fn make_executable(path: &Path) -> io::Result<()> {
     path.metadata().map(|_| ())
 }
 
-/// The mode for a `copy` that was just created: that of the `original`, as far as the umask allows. The original
-/// may be from a run with another umask.
+/// Creates a file with the mode of `original`, as far as the umask allows. Needs no `chmod`, which
+/// some mounts refuse.
 #[cfg(unix)]
-pub(super) fn mode_of_copy(
-    original: &std::fs::Metadata,
-    copy: &std::fs::Metadata,
-) -> std::fs::Permissions {
-    use std::os::unix::fs::PermissionsExt;
+pub(super) fn create_like(original: &std::fs::Metadata, path: &Path) -> io::Result<std::fs::File> {
+    use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 
-    let created = copy.permissions().mode();
-    let allowed = created | ((created & 0o444) >> 2);
-    std::fs::Permissions::from_mode(original.permissions().mode() & allowed & 0o7777)
+    std::fs::File::options().write(true).create_new(true).mode(original.mode() & 0o777).open(path)
 }
 
-/// This system has no umask.
+/// This system has no modes.
 #[cfg(not(unix))]
-pub(super) fn mode_of_copy(
-    original: &std::fs::Metadata,
-    _: &std::fs::Metadata,
-) -> std::fs::Permissions {
-    original.permissions()
+pub(super) fn create_like(_original: &std::fs::Metadata, path: &Path) -> io::Result<std::fs::File> {
+    std::fs::File::create_new(path)
+}
+
+/// Creates a directory with the mode of `original`, as far as the umask allows. Its owner can always
+/// fill it.
+#[cfg(unix)]
+pub(super) fn create_dir_like(original: &std::fs::Metadata, path: &Path) -> io::Result<()> {
+    use std::os::unix::fs::{DirBuilderExt, MetadataExt};
+
+    std::fs::DirBuilder::new().mode(original.mode() & 0o777 | 0o700).create(path)
+}
+
+/// This system has no modes.
+#[cfg(not(unix))]
+pub(super) fn create_dir_like(_original: &std::fs::Metadata, path: &Path) -> io::Result<()> {
+    std::fs::create_dir(path)
 }
 
 /// Tries to lock a whole file for this process, with the `fcntl` locks that other programs use.
@@ -732,14 +473,6 @@ pub(super) fn resolved(path: &Path) -> io::Result<std::path::PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[cfg(unix)]
-    #[test]
-    fn only_a_user_namespace_has_an_id_for_unmapped_users() {
-        assert_eq!(unmapped_id("   0   0 4294967295\n", Some("65534\n")), None);
-        assert_eq!(unmapped_id("0 1000 1\n", Some("7\n")), Some(7));
-        assert_eq!(unmapped_id("65534 1000 1\n", None), Some(65534));
-    }
 
     #[test]
     fn files_in_different_directories_are_of_one_file_system() {

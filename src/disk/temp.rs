@@ -63,7 +63,7 @@ impl TempFile {
         loop {
             let made = builder.tempfile_in(dir);
             let inner = made.map_err(DiskError::on("create a temporary file in", dir))?;
-            if marker.mark(inner.as_file(), inner.path())? {
+            if marker.mark(inner.as_file(), inner.path()) {
                 return Ok(Self::new(inner, None));
             }
         }
@@ -179,15 +179,15 @@ impl UseMarker {
 
     /// Locks the file; `false` if another process has just taken it for a leftover. On file systems
     /// without locks, the age decides whether it is a leftover.
-    pub(super) fn mark(&mut self, file: &File, path: &Path) -> Result<bool, DiskError> {
+    pub(super) fn mark(&mut self, file: &File, path: &Path) -> bool {
         match file.try_lock() {
-            Ok(()) => Ok(path.symlink_metadata().is_ok()),
+            Ok(()) => path.symlink_metadata().is_ok(),
             Err(TryLockError::WouldBlock) => {
                 self.lost_races += 1;
-                Ok(self.lost_races >= Self::TRIES)
+                self.lost_races >= Self::TRIES
             }
-            Err(TryLockError::Error(error)) if system::has_no_locks(&error) => Ok(true),
-            Err(TryLockError::Error(error)) => Err(DiskError::on("lock", path)(error)),
+            // Network file systems refuse locks with many different errors.
+            Err(TryLockError::Error(_)) => true,
         }
     }
 }
@@ -225,7 +225,7 @@ mod tests {
         let theirs = NamedTempFile::new().unwrap();
         theirs.as_file().lock().unwrap();
         let (ours, mut marker) = (theirs.reopen().unwrap(), UseMarker::default());
-        let taken = (1..100).find(|_| marker.mark(&ours, theirs.path()).unwrap());
+        let taken = (1..100).find(|_| marker.mark(&ours, theirs.path()));
         assert_eq!(taken, Some(UseMarker::TRIES));
     }
 

@@ -1,16 +1,15 @@
 //! Whole file trees including hidden files: computing their digest, and copying them while
 //! computing it.
 //!
-//! Two trees have the same digest if their names, kinds, modes, contents and link targets are
-//! equal. Times do not count.
+//! Two trees have the same digest if their names, kinds, contents, link targets and executable bits
+//! are equal. Times and other permissions do not count, because volumes and CI caches change them.
 
-use std::fs::{self, DirEntry, Metadata, OpenOptions};
+use std::fs::{self, DirEntry, Metadata};
 use std::io::{self, Read, Write};
 use std::path::Path;
 
 use sha2::{Digest, Sha256};
 
-use crate::disk::copy::copy_mode;
 use crate::disk::digest::LARGEST;
 use crate::disk::{DiskError, open_file, system};
 use crate::hash::Sha256Digest;
@@ -87,17 +86,16 @@ impl Walk {
         if metadata.is_symlink() {
             return self.link(&from, to);
         }
-        let mode = system::identity(&metadata).mode;
-        self.hasher.update((mode & 0o777).to_be_bytes());
         if metadata.is_dir() {
             self.hasher.update(b"d");
             if let Some(to) = to {
-                fs::create_dir(to).map_err(DiskError::on("create the directory", to))?;
+                let created = system::create_dir_like(&metadata, to);
+                created.map_err(DiskError::on("create the directory", to))?;
             }
-            self.directory(&from, to)?;
-            to.map_or(Ok(()), |to| copy_mode(&metadata, to))
+            self.directory(&from, to)
         } else if metadata.is_file() {
-            self.hasher.update(b"f");
+            let is_executable = system::identity(&metadata).mode & 0o100 != 0;
+            self.hasher.update(if is_executable { b"x" } else { b"f" });
             self.file(&from, &metadata, to)
         } else {
             let error = io::Error::other("it is not a file, directory or link");
@@ -126,10 +124,7 @@ impl Walk {
             return Err(DiskError::on("read", from)(io::Error::other(text)));
         }
         let mut source = open_file(from).map_err(DiskError::on("open", from))?;
-        let create = |to| {
-            let file = OpenOptions::new().write(true).create_new(true).open(to);
-            file.map_err(DiskError::on("create", to))
-        };
+        let create = |to| system::create_like(metadata, to).map_err(DiskError::on("create", to));
         let mut target = to.map(create).transpose()?;
         let mut hasher = Sha256::new();
         loop {
@@ -147,7 +142,7 @@ impl Walk {
             }
         }
         self.hasher.update(hasher.finalize());
-        to.map_or(Ok(()), |to| copy_mode(metadata, to))
+        Ok(())
     }
 }
 

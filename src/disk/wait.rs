@@ -1,7 +1,6 @@
 //! Waiting for something that another process holds.
 
-use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::disk::on_blocking_pool;
 
@@ -10,69 +9,6 @@ pub(super) const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
 /// The number of checks before the user is informed, which take about a second.
 pub(super) const PATIENCE: usize = 20;
-
-/// How long the speed of another process's download is measured.
-const PERIOD: Duration = Duration::from_secs(10);
-
-/// In bytes per second. Usual servers are much faster, also if they send several files at once.
-const SLOWEST: u64 = 100 << 10;
-
-/// However fast it is, a server could send useless bytes for hours.
-const LONGEST: Duration = Duration::from_secs(15 * 60);
-
-/// Like [`when_free`], for what another process is downloading to `part`. Returns `None` once the
-/// download is too slow, because that process may have a slow or hostile server.
-pub async fn when_downloaded<T, E, L>(
-    part: &Path,
-    look: impl Fn() -> L,
-    tell: impl FnOnce(),
-) -> Result<Option<T>, E>
-where
-    T: Send + 'static,
-    E: Send + 'static,
-    L: FnOnce() -> Result<Option<T>, E> + Send + 'static,
-{
-    tokio::select! {
-        found = when_free(look, tell) => found.map(Some),
-        () = until_slow(part) => Ok(None),
-    }
-}
-
-/// Returns once the file `part` grows too slowly. While it does not exist, no download is running.
-async fn until_slow(part: &Path) {
-    let size = || part.symlink_metadata().ok().map(|found| found.len());
-    let (mut start, mut speed) = (Instant::now(), Speed::after(size().unwrap_or_default()));
-    loop {
-        tokio::time::sleep(LOOK_AGAIN).await;
-        match size() {
-            None => (start, speed) = (Instant::now(), Speed::after(0)),
-            Some(size) if speed.is_slow(start.elapsed(), size) => return,
-            Some(_) => {}
-        }
-    }
-}
-
-/// Judges each period of a download by itself, so that a fast start does not excuse a stall.
-struct Speed {
-    since: Duration,
-    size: u64,
-}
-
-impl Speed {
-    fn after(size: u64) -> Self {
-        Self { since: Duration::ZERO, size }
-    }
-
-    fn is_slow(&mut self, waited: Duration, size: u64) -> bool {
-        let period = waited.saturating_sub(self.since);
-        if period <= PERIOD {
-            return false;
-        }
-        let grown = size.saturating_sub(self.size);
-        *self = Self { since: waited, size };
-        waited > LONGEST || grown < period.as_secs() * SLOWEST
-    }
-}
 
 /// Calls `look` on the blocking pool until it finds something. Calls `tell` once if that takes
 /// longer than a second. Dropping the future ends the wait.
@@ -122,22 +58,6 @@ mod tests {
     async fn long_waits_are_told_once() {
         for (busy, expected) in [(0, 0), (2, 0), (PATIENCE + 1, 1)] {
             assert_eq!(told(busy).await, (Ok(busy), expected), "{busy}");
-        }
-    }
-
-    #[test]
-    fn a_wait_pays_as_long_as_the_other_download_is_fast() {
-        for (sizes, expected) in [
-            (&[(1, 0)][..], false),
-            (&[(11, 0)], true),
-            (&[(11, 1 << 20)], true),
-            (&[(11, 2 << 20), (12, 2 << 20), (22, 4 << 20)], false),
-            (&[(11, 60 << 20), (22, 60 << 20)], true),
-            (&[(1000, 8 << 30)], true),
-        ] {
-            let mut speed = Speed::after(0);
-            let is_slow = |&(seconds, size)| speed.is_slow(Duration::from_secs(seconds), size);
-            assert_eq!(sizes.iter().any(is_slow), expected, "{sizes:?}");
         }
     }
 

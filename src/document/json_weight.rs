@@ -36,12 +36,6 @@ impl DocumentRoom {
         Ok(())
     }
 
-    /// Whether the documents need more than those of most providers.
-    pub(super) fn is_large(&self) -> bool {
-        const USUAL: usize = 4 << 20;
-        self.0 < 4 * LIMIT - USUAL
-    }
-
     /// Returns room for bytes that are already kept elsewhere.
     pub(super) fn give_back(&mut self, bytes: usize) {
         self.0 += bytes;

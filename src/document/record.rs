@@ -149,11 +149,6 @@ impl RecordReader {
         .of_bounded_size()
     }
 
-    /// Whether the records need more memory than those of most providers.
-    pub fn is_large(&self) -> bool {
-        self.room.is_large()
-    }
-
     /// The same release in the memory of an earlier record, if there is one.
     pub fn shared(&mut self, mut release: Release) -> Arc<Release> {
         if let Some(known) = self.releases.get(&release) {

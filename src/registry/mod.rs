@@ -26,7 +26,7 @@ pub use module_registry_error::ModuleRegistryError;
 pub use named_module::NamedModule;
 pub use network_mirror::{MirroredPackage, NetworkMirrorClient, mirror_host};
 pub use network_mirror_error::NetworkMirrorError;
-pub use oci::{LargeTurn, OciError, OciRegistry, PulledManifest};
+pub use oci::{OciError, OciRegistry, PulledManifest};
 pub use provider_registry::{PackageOffer, ProviderRegistryClient};
 pub use registry_error::RegistryError;
 pub use services::{RegistryKind, ServiceId, Services};

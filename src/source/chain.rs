@@ -140,13 +140,7 @@ impl SourceChain {
                     if let Some(stop) = stop {
                         warn_of_stop(id, serving[stop]);
                     }
-                    match link.owner {
-                        Owner::Chosen => log::info!("{id} comes from {}", link.name),
-                        Owner::Repository => log::warn!(
-                            "{id} comes from {} in this repository, not from its registry",
-                            link.name
-                        ),
-                    }
+                    log::info!("{id} comes from {}", link.name);
                     let owner = link.owner;
                     return Ok(PackageMeta { owner, ..meta });
                 }

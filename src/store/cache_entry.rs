@@ -30,7 +30,8 @@ pub struct CacheEntry {
 /// A package in the cache.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CachedPackage {
-    /// The unpacked files; `None` if they were unpacked for another provider type.
+    /// The unpacked files; `None` if they were unpacked for another provider type, or if a read-only
+    /// cache does not have them unchanged.
     pub(super) unpacked: Option<PathBuf>,
     pub(super) h1_directory: PackageHash,
 }
@@ -88,14 +89,14 @@ impl CacheEntry {
         if self.is_read_only() {
             return Ok(Some(archive));
         }
-        disk::touch(&self.layout().lock(self.digest))?;
+        disk::touch(&self.layout().lock(self.digest));
         if let Some(mut record) = record
             && record.archive != archive.stamp()
         {
             // The archive was copied or restored unchanged. With the new stamp, the next use need
             // not read it.
             record.archive = archive.stamp();
-            self.write(&record)?;
+            self.write(&record).unwrap_or_else(|error| log::debug!("{error}"));
         }
         Ok(Some(archive))
     }
@@ -140,6 +141,10 @@ impl CacheEntry {
         let old = self.record();
         let mut record = match &old {
             Some(record) if file.is_none() && self.has_unpacked(record) => record.clone(),
+            Some(_) | None if self.is_read_only() => {
+                let h1_directory = package.known_or_inspected()?.h1_directory;
+                return Ok(CachedPackage { unpacked: None, h1_directory });
+            }
             Some(_) | None => self.unpack(package, file)?,
         };
         self.note(&mut record, old.as_ref(), package, published)?;
@@ -321,7 +326,7 @@ impl CacheEntry {
         if old != Some(&*record) {
             self.write(record)?;
         }
-        disk::touch(&self.layout().lock(self.digest))?;
+        disk::touch(&self.layout().lock(self.digest));
         Ok(())
     }
 

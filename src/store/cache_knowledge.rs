@@ -1,6 +1,5 @@
 //! What the package cache knows about a package's files anywhere: in a root module, a mirror or the
-//! plugin cache of `terraform` and `tofu`. A lock file or note next to such files is not enough,
-//! since it may come from whoever supplied the files.
+//! plugin cache of `terraform` and `tofu`.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -8,29 +7,16 @@ use std::time::SystemTime;
 
 use crate::address::{Platform, ProviderAddr};
 use crate::document::{PackageId, Verdict, Voucher};
-use crate::hash::{HashScheme, PackageHash, Sha256Digest};
+use crate::hash::{PackageHash, Sha256Digest};
 use crate::package::KnownContents;
 use crate::store::cache_record::CacheRecord;
 use crate::store::{PackageCache, StoreError};
 use crate::version::Version;
 
-/// The result of comparing files with a package's archives in the cache.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum KnownFiles {
-    /// An archive contains exactly these files and vouches for them.
-    Same,
-    /// All archives contain other files.
-    Other,
-    /// The cache has no information about the package.
-    Unknown,
-    /// A signature is required, but none is known.
-    Unsigned,
-}
-
 impl PackageCache {
     /// The known contents of all cached archives of package `id`, with the archives' digests.
     /// Blocks.
-    pub fn known_contents(
+    fn known_contents(
         &self,
         id: &PackageId,
     ) -> Result<Vec<(Sha256Digest, KnownContents)>, StoreError> {
@@ -59,34 +45,8 @@ impl PackageCache {
         Ok(locked)
     }
 
-    /// Compares the hash of some files with the archives of package `id`. If the package's `locked`
-    /// hashes include archives, other archives count only if they are signed. Blocks.
-    pub fn compare(&self, id: &PackageId, h1: &PackageHash, locked: &[PackageHash]) -> KnownFiles {
-        let known = self.known_contents(id).unwrap_or_default();
-        let same = known.iter().filter(|(_, known)| known.h1_directory == *h1);
-        let same: Vec<PackageHash> = same.map(|(digest, _)| PackageHash::zh(*digest)).collect();
-        let names_archives = locked.iter().any(|it| it.scheme() == HashScheme::Zh);
-        let is_allowed = |archive: &PackageHash| !names_archives || locked.contains(archive);
-        if self.has_signed(id, h1) {
-            KnownFiles::Same
-        } else if self.needs_signature(id) {
-            KnownFiles::Unsigned
-        } else if same.iter().any(is_allowed) {
-            KnownFiles::Same
-        } else if known.is_empty() || !same.is_empty() {
-            KnownFiles::Unknown
-        } else {
-            KnownFiles::Other
-        }
-    }
-
-    /// Whether a signature that is still valid covers the archive or the files of package `id` with
-    /// this hash. Blocks.
-    pub fn has_signed(&self, id: &PackageId, hash: &PackageHash) -> bool {
-        self.has_signed_by(id, hash, |_| true)
-    }
-
-    /// Like [`Self::has_signed`], for signatures by keys with an accepted fingerprint. Blocks.
+    /// Whether a valid signature by a key with an accepted fingerprint covers the archive or the files
+    /// of package `id` with this hash. Blocks.
     pub fn has_signed_by(
         &self,
         id: &PackageId,

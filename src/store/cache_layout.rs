@@ -11,7 +11,7 @@
 //! v1/locks/SHA256.lock              locks of entries; the file's time is that of the last use
 //! ```
 //!
-//! Only their owner can access the directories (mode 0700).
+//! The directories are created so that only their owner can access them (mode 0700).
 
 use std::path::{Path, PathBuf};
 

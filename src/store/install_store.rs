@@ -9,7 +9,7 @@ use crate::address::ProviderAddr;
 use crate::disk::{self, DiskError, RootedPath, TempDir};
 use crate::document::PackageId;
 use crate::hash::PackageHash;
-use crate::package::{UnpackedPackage, VerifiedPackage, h1_of_directory};
+use crate::package::{UnpackedPackage, VerifiedPackage, h1_of_directory, plugin_in};
 use crate::store::{
     CacheEntry, CachedPackage, MirrorInventory, PackageCache, Siblings, StoreError,
 };
@@ -118,10 +118,29 @@ impl InstallStore {
         self.dir(id).is_dir()
     }
 
-    /// Whether the directory of `id` is missing, is a link or contains one.
-    pub fn has_links(&self, id: &PackageId) -> bool {
+    /// The plugin of package `id`, if it has no executable bit. Hashes do not cover that bit, and CI
+    /// caches often lose it. Blocks.
+    pub fn unexecutable_plugin(&self, id: &PackageId) -> Option<RootedPath> {
         let dir = self.dir(id);
-        !dir.exists_without_links() || disk::stamps_below(&dir).is_err()
+        let plugin = plugin_in(&dir, id.addr.ty()).ok()??;
+        let lacks_bit = disk::is_executable(&plugin).is_ok_and(|is_executable| !is_executable);
+        (lacks_bit && id.platform.os() != "windows").then(|| dir.at(&plugin))
+    }
+
+    /// Gives the plugin of package `id` its executable bit. If it belongs to another user or is behind
+    /// a link (promise 2), a copy replaces the package. Blocks.
+    pub fn make_executable(&self, id: &PackageId) -> Result<(), StoreError> {
+        let Some(plugin) = self.unexecutable_plugin(id) else {
+            return Ok(());
+        };
+        if let Err(error) = disk::make_executable(&plugin) {
+            log::info!("{error} ({}): copying {id} instead", error.source);
+            let (dir, staged) = (self.dir(id), self.staging(id)?);
+            disk::copy_tree(&dir, staged.path())?;
+            disk::make_executable(&staged.path().join(plugin.file_name().unwrap_or_default()))?;
+            staged.persist(&dir)?;
+        }
+        Ok(())
     }
 
     /// The `h1:` of the installed directory; `None` if it does not exist. Its files are not read if
@@ -148,8 +167,7 @@ impl InstallStore {
 
     /// Prepares an unpacked package from a filesystem mirror. If a lock file vouches for installed
     /// packages, this creates a link to its directory, as `terraform` and `tofu` do
-    /// (facts/providers 6.6). Otherwise, or if links are not possible or other users could change that
-    /// directory, it copies the package. Blocks.
+    /// (facts/providers 6.6). Otherwise, or if links are not possible, it copies the package. Blocks.
     pub fn stage_unpacked(
         &self,
         package: &UnpackedPackage,
@@ -157,7 +175,6 @@ impl InstallStore {
         let staged = self.staging(package.id())?;
         let h1 = package.h1().clone();
         let is_linked = self.links == Links::Made
-            && !package.is_shared()
             && disk::link_to_dir(package.path(), &staged.path().join(LINK)).is_ok();
         if is_linked {
             return Ok(self.ready(package.id(), h1, Content::Link(staged)));
@@ -228,17 +245,18 @@ impl InstalledPackage {
             }
         };
         remove_link(&target)?;
+        staged.persist(&target)?;
         if let Some(siblings) = self.store.siblings {
-            siblings.add(self.id, self.h1, staged.path(), target.clone())?;
+            siblings.add(self.id, self.h1, target.into());
         }
-        Ok(staged.persist(&target)?)
+        Ok(())
     }
 
     fn staged_from_cache(&self) -> Result<TempDir, StoreError> {
-        let sibling = self.store.siblings.as_ref().and_then(|it| it.of(&self.id, &self.h1));
+        let sibling = self.store.siblings.as_ref().and_then(|it| it.dir(&self.id, &self.h1));
         if let Some(sibling) = sibling {
             let staged = self.store.staging(&self.id)?;
-            if sibling.link(staged.path()) {
+            if disk::link_tree(&sibling, staged.path()).is_ok() {
                 log::info!("linked {} to its files in another root module", self.id);
                 return Ok(staged);
             }
@@ -249,9 +267,9 @@ impl InstalledPackage {
     }
 }
 
-/// Copies the files of a package with this hash, from a directory that others may be changing.
+/// Copies the files of a package with this hash, from a directory that the tools may be changing.
 pub(super) fn copy_unchanged(
-    from: &RootedPath,
+    from: &Path,
     h1: &PackageHash,
     to: &TempDir,
 ) -> Result<(), StoreError> {

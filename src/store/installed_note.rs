@@ -95,7 +95,7 @@ impl InstalledNotes {
 }
 
 fn read(note: &RootedPath) -> Option<Note> {
-    serde_json::from_slice(&disk::read_own(note, NOTE_CAP).ok()?).ok()
+    serde_json::from_slice(&disk::read_capped(note, NOTE_CAP).ok()?).ok()
 }
 
 /// Identifies the content of a directory without reading it; `None` if it could change without notice.

@@ -3,7 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::address::{Platform, ProviderAddr};
 use crate::disk::FileTree;
@@ -18,13 +17,6 @@ use crate::version::Version;
 
 /// Even with many keys, a record is much smaller.
 pub(super) const RECORD_CAP: u64 = 8 << 20;
-
-/// Held while records are read and judged that need much memory. One file can be the record of many
-/// providers, so they would otherwise fill it.
-static LARGE: Mutex<()> = Mutex::new(());
-
-/// The right to read large records, once it is needed.
-pub(super) type LargeTurn = Option<MutexGuard<'static, ()>>;
 
 /// A record and where it is.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -64,21 +56,9 @@ impl ReadRecords {
 
     /// Reads the records among `files`. Blocks.
     pub(super) fn read(tree: &dyn FileTree, files: &ProviderFiles) -> Self {
-        Self::read_in_turn(tree, files, &mut None)
-    }
-
-    /// Like [`Self::read`], but no other large records are read until `turn` is dropped.
-    pub(super) fn read_in_turn(
-        tree: &dyn FileTree,
-        files: &ProviderFiles,
-        turn: &mut LargeTurn,
-    ) -> Self {
         let mut found = Self::default();
         let mut reader = RecordReader::default();
         for (path, (version, platform, digest)) in files.records() {
-            if reader.is_large() {
-                turn.get_or_insert_with(|| LARGE.lock().unwrap_or_else(PoisonError::into_inner));
-            }
             let read = read_record(tree, path, &mut reader).and_then(|record| match record {
                 Some(record) if record.sha256 != digest => Err(misnamed(tree.place(path))),
                 record => Ok(record),
@@ -195,98 +175,5 @@ impl FiledRecord {
 
     pub fn id(&self, addr: &ProviderAddr, version: &Version) -> PackageId {
         PackageId { addr: addr.clone(), version: version.clone(), platform: self.platform.clone() }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::sync::atomic::{AtomicUsize, Ordering};
-
-    use super::*;
-    use crate::disk::{DiskError, Entry, LocalCopy, RootedPath, TempFile};
-
-    /// Each provider has one large record as that of several versions.
-    #[derive(Debug, Default)]
-    struct LinkedRecords {
-        /// How many providers have read some of their records, but not all.
-        open: AtomicUsize,
-        most: AtomicUsize,
-    }
-
-    const VERSIONS: u64 = 4;
-
-    impl FileTree for LinkedRecords {
-        fn files(&self, dir: &Path) -> Result<Vec<PathBuf>, DiskError> {
-            let name =
-                |minor| format!("records/1.{minor}.0/1.{minor}.0_a_b_{}.json", "0".repeat(64));
-            Ok((0..VERSIONS).map(|minor| dir.join(name(minor))).collect())
-        }
-
-        fn read(&self, path: &Path, _: u64) -> Result<Option<Vec<u8>>, DiskError> {
-            let is_of = |minor| path.to_string_lossy().contains(&format!("/1.{minor}.0/"));
-            if is_of(1) {
-                self.most.fetch_max(self.open.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);
-            } else if is_of(VERSIONS - 1) {
-                self.open.fetch_sub(1, Ordering::SeqCst);
-            }
-            Ok(Some(format!("\"{}\"", "x".repeat(5 << 20)).into_bytes()))
-        }
-
-        fn place(&self, path: &Path) -> PathBuf {
-            path.to_owned()
-        }
-
-        fn entries(&self, _: &Path) -> Result<Vec<Entry>, DiskError> {
-            unreachable!()
-        }
-
-        fn size(&self, _: &Path) -> Result<Option<u64>, DiskError> {
-            unreachable!()
-        }
-
-        fn fetch(&self, _: &Path) -> Result<LocalCopy, DiskError> {
-            unreachable!()
-        }
-
-        fn write_all(&self, _: &[(&Path, &[u8])]) -> Result<(), DiskError> {
-            unreachable!()
-        }
-
-        fn staging(&self, _: &Path) -> RootedPath {
-            unreachable!()
-        }
-
-        fn put(&self, _: TempFile, _: &Path) -> Result<(), DiskError> {
-            unreachable!()
-        }
-
-        fn rename(&self, _: &Path, _: &Path) -> Result<(), DiskError> {
-            unreachable!()
-        }
-
-        fn remove(&self, _: &Path) -> Result<(), DiskError> {
-            unreachable!()
-        }
-
-        fn directory(&self) -> Option<&RootedPath> {
-            unreachable!()
-        }
-    }
-
-    #[test]
-    fn large_records_of_many_providers_are_not_in_memory_at_once() {
-        let tree = LinkedRecords::default();
-        std::thread::scope(|scope| {
-            for number in 0..8 {
-                let tree = &tree;
-                scope.spawn(move || {
-                    let addr = format!("example.com/acme/net{number}");
-                    let addr = ProviderAddr::parse_canonical(&addr).unwrap();
-                    let files = ProviderFiles::list(tree, &addr).unwrap();
-                    assert_eq!(ReadRecords::read(tree, &files).failures.len(), 4);
-                });
-            }
-        });
-        assert_eq!(tree.most.into_inner(), 1);
     }
 }

@@ -21,11 +21,9 @@ use crate::disk::{self, DiskError, FileLock, FileTree, LocalCopy, RootedPath, Te
 use crate::document::{JsonDocumentError, PackageId, Record, RecordReader, Verdict};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::package::{VerifiedPackage, h1_of_directory, inspect};
-use crate::store::archive_hashes::ArchiveHashes;
 use crate::store::mirror_binding::Binding;
 use crate::store::mirror_layout::Form;
 use crate::store::mirror_layout::check_version_name;
-use crate::store::mirror_records::LargeTurn;
 use crate::store::provider_files::ProviderFiles;
 use crate::store::{
     FiledRecord, MirrorInventory, MirrorLayout, ModuleInventory, ModuleMirror, Offer, ProofRules,
@@ -43,7 +41,6 @@ pub struct MirrorStore {
     pub(super) layout: MirrorLayout,
     pub(super) tree: Arc<dyn FileTree>,
     pub(super) rules: Arc<ProofRules>,
-    pub(super) hashes: ArchiveHashes,
     /// A temporary file in the mirror that shows other processes that this one is changing it. It exists
     /// from the first lock until the last clone of this value is dropped. Buckets have none.
     sign: Arc<Mutex<Option<TempFile>>>,
@@ -100,8 +97,8 @@ impl MirrorStore {
 
     /// Creates a store for the mirror in `tree`.
     pub fn in_tree(tree: Arc<dyn FileTree>) -> Self {
-        let (rules, hashes, sign, updated) = Default::default();
-        Self { layout: MirrorLayout::new(""), tree, rules, hashes, sign, updated }
+        let (rules, sign, updated) = Default::default();
+        Self { layout: MirrorLayout::new(""), tree, rules, sign, updated }
     }
 
     /// Sets the rules for judging the mirror's proofs.
@@ -210,8 +207,7 @@ impl MirrorStore {
 
     /// What the records of a provider prove. Blocks.
     pub fn proofs(&self, addr: &ProviderAddr) -> Result<ProviderProofs, StoreError> {
-        let mut turn: LargeTurn = None;
-        let records = ReadRecords::read_in_turn(&*self.tree, &self.files(addr)?, &mut turn);
+        let records = ReadRecords::read(&*self.tree, &self.files(addr)?);
         Ok(ProviderProofs::new(addr, &self.rules, records.all()?))
     }
 
@@ -281,8 +277,7 @@ impl MirrorStore {
                 false
             }
         };
-        let has_h1 =
-            |h1: &PackageHash| self.hashes.h1_of(&archive, record.sha256).as_ref() == Some(h1);
+        let has_h1 = |h1: &PackageHash| h1_if_valid(&archive).as_ref() == Some(h1);
         Ok((is_proved && record.h1.as_ref().is_none_or(has_h1)).then_some(kept))
     }
 
@@ -438,7 +433,7 @@ impl MirrorStore {
             return Ok(Some(MirrorLock { _lock: None }));
         };
         file.dir().map_or(Ok(()), |dir| disk::create_dir_all(&dir))?;
-        let lock = FileLock::try_exclusive_among_users(&file)?;
+        let lock = FileLock::try_exclusive(&file)?;
         let mut sign = self.sign.lock().unwrap_or_else(PoisonError::into_inner);
         if lock.is_some() && sign.is_none() {
             *sign = Some(TempFile::create_beside(&file)?);
@@ -452,7 +447,7 @@ impl MirrorStore {
         let Some(file) = self.lock_file() else {
             return Ok(Some(MirrorPause { _lock: None }));
         };
-        let lock = match FileLock::try_exclusive_among_users(&file) {
+        let lock = match FileLock::try_exclusive(&file) {
             Ok(None) => return Ok(None),
             Ok(lock) => lock,
             Err(error) if error.is_forbidden() => None,
@@ -472,4 +467,10 @@ pub fn read_document<T>(
     let document = tree.read(path, DOCUMENT_CAP)?.map(|bytes| parse(&bytes));
     let place = || tree.place(path);
     document.transpose().map_err(|source| StoreError::Document { path: place(), source })
+}
+
+/// The `h1:` hash of an archive; `None` if the package is not valid. Blocks.
+pub(super) fn h1_if_valid(archive: &Path) -> Option<PackageHash> {
+    let h1 = crate::package::h1_of_zip(archive);
+    h1.inspect_err(|error| log::info!("{}: {error}", archive.display())).ok()
 }

@@ -1,6 +1,5 @@
 //! Stores for verified packages: the package cache, the plugin cache of `terraform` and `tofu`,
 //! mirror directories and install directories.
-mod archive_hashes;
 mod cache_entry;
 mod cache_knowledge;
 mod cache_layout;
@@ -36,7 +35,6 @@ mod withheld_modules;
 mod withheld_versions;
 
 pub use cache_entry::{CacheDamage, CacheEntry, CachedPackage};
-pub use cache_knowledge::KnownFiles;
 pub use checked_signatures::CheckedSignatures;
 pub use install_store::{InstallStore, InstalledPackage};
 pub use mirror_binding::Offer;

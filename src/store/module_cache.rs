@@ -95,12 +95,12 @@ impl ModuleCache {
 
     /// Whether the package has a record. Does not check its files. Blocks.
     pub fn contains(&self, key: ModuleKey, identity: &PackageIdentity) -> bool {
-        // If others can write to the cache, a record proves nothing about the files next to it.
+        // In a shared cache, a record proves nothing about the files next to it.
         !self.cache.is_shared() && self.record(key, identity).is_some()
     }
 
     fn noted(&self, key: ModuleKey) -> Option<PackageIdentity> {
-        let text = self.cache.read(&self.dir(key).join(LATEST), RECORD_CAP)?;
+        let text = disk::read_capped(&self.dir(key).join(LATEST), RECORD_CAP).ok()?;
         identity_of(str::from_utf8(&text).ok()?)
     }
 
@@ -170,9 +170,6 @@ impl ModuleCache {
             return self.note_latest(key, identity);
         }
         self.cache.note_growth();
-        // The umask might let a group write to it that may only read the cache.
-        self.dir(key).refuse_all_links()?;
-        disk::create_private_dir_all(&self.dir(key))?;
         let staged = TempDir::create_beside(&place)?;
         let content = staged.path().join("tree");
         disk::create_dir_all(&content)?;
@@ -329,7 +326,7 @@ impl ModuleCache {
     }
 
     fn record(&self, key: ModuleKey, identity: &PackageIdentity) -> Option<ModuleCacheRecord> {
-        let bytes = self.cache.read(&self.record_path(key, identity), RECORD_CAP)?;
+        let bytes = disk::read_capped(&self.record_path(key, identity), RECORD_CAP).ok()?;
         ModuleCacheRecord::parse(&bytes).filter(|record| record.identity == *identity)
     }
 
@@ -358,9 +355,7 @@ impl ModuleCache {
     /// Sets the time of the record, which is the time of the last use. This fails in a read-only
     /// cache, but nothing is deleted from one either.
     fn note_use(&self, key: ModuleKey, identity: &PackageIdentity) {
-        if let Err(error) = disk::touch(&self.record_path(key, identity)) {
-            log::debug!("{error}: {}", error.source);
-        }
+        disk::touch(&self.record_path(key, identity));
     }
 
     /// Deletes the record first, so that it never describes missing files.

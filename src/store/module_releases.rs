@@ -66,7 +66,7 @@ impl ModuleReleases {
         let modules = self.cache.modules();
         let mut found = Vec::new();
         for name in disk::file_names(&dir)? {
-            let Ok(bytes) = disk::read_own(&dir.join(&name), ENTRY_CAP) else {
+            let Ok(bytes) = disk::read_capped(&dir.join(&name), ENTRY_CAP) else {
                 continue;
             };
             let release = read(&bytes, addr).filter(|(_, release)| modules.has(release.key));
@@ -82,7 +82,7 @@ impl ModuleReleases {
         tool: Tool,
         version: &ModuleVersion,
     ) -> Option<ModuleRelease> {
-        let bytes = disk::read_own(&self.path(addr, tool, version), ENTRY_CAP).ok()?;
+        let bytes = disk::read_capped(&self.path(addr, tool, version), ENTRY_CAP).ok()?;
         let (found, release) = read(&bytes, addr)?;
         (found == *version).then_some(release)
     }
@@ -111,12 +111,10 @@ impl ModuleReleases {
         };
         let text = serde_json::to_string_pretty(&document).expect("texts make JSON");
         let path = self.path(addr, tool, version);
-        let known = disk::read_own(&path, ENTRY_CAP);
+        let known = disk::read_capped(&path, ENTRY_CAP);
         if known.is_ok_and(|known| known == text.as_bytes()) {
             return Ok(());
         }
-        path.refuse_links()?;
-        disk::create_private_dir_all(&self.dir(addr, tool))?;
         Ok(disk::write_atomically(&path, text.as_bytes())?)
     }
 

@@ -1,10 +1,9 @@
 //! The package cache: archives by SHA-256 with their unpacked files, shared by all processes of a
 //! user.
 //!
-//! Like a lock file, it belongs to the user and is trusted as much. Accidents, attacks and answers:
-//! - other users can write to the cache (an old cache with a lax umask, a shared volume): only its
-//!   bytes are used, after they have been copied and hashed. New caches are accessible only to
-//!   their owner;
+//! It is trusted like the rest of the machine, whoever owns it. Accidents, attacks and answers:
+//! - every user can write to the cache, or it is in the checkout: only its bytes are used, after they
+//!   have been copied and hashed. New caches are accessible only to their owner;
 //! - a project's files are changed in place: they are copies, so the cache does not change;
 //! - a program writes to unpacked files in the cache: their stamps are compared at each use, and a
 //!   directory that differs is unpacked from the archive again;
@@ -28,7 +27,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::SystemTime;
 
 use crate::address::{Platform, ProviderAddr};
-use crate::disk::{self, DiskError, FileLock, RootedPath, StickyBit, TempDir, TempFile};
+use crate::disk::{self, DiskError, FileLock, RootedPath, TempDir, TempFile};
 use crate::document::{PackageId, Verdict};
 use crate::hash::Sha256Digest;
 use crate::package::{Enforcement, Revocations};
@@ -64,11 +63,11 @@ pub struct PackageCache {
 /// Who can write to a cache.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Writers {
-    /// Only this user and the administrator.
-    Owner,
-    /// Other users as well, or the author of the repository that contains it, so its records are not
+    /// Those whom its owner has chosen.
+    Trusted,
+    /// Every user, or the author of the repository that contains it, so its records are not
     /// trusted.
-    Others,
+    Anyone,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -101,38 +100,26 @@ impl CachedFacts {
 }
 
 impl PackageCache {
-    /// Reads a record. Those of a private cache are trusted, and the cache may have been open before.
-    pub(super) fn read(&self, path: &RootedPath, cap: u64) -> Option<Vec<u8>> {
-        if self.is_shared() { disk::read_capped(path, cap) } else { disk::read_own(path, cap) }.ok()
-    }
-
-    /// Opens the cache in `dir`, and creates it if it is missing.
+    /// Opens the cache in `dir`, and creates it if it is missing. An existing one may be read-only.
     pub fn open(dir: impl Into<PathBuf>) -> Result<Self, StoreError> {
         let layout = CacheLayout::new(dir.into());
-        disk::create_private_dir_all(layout.dir())?;
         layout.root().refuse_links()?;
-        for dir in layout.parts() {
-            dir.refuse_all_links()?;
-            disk::create_private_dir_all(&dir)?;
+        layout.parts().iter().try_for_each(RootedPath::refuse_all_links)?;
+        match create_missing(&layout) {
+            // Restored caches often lack empty directories.
+            Err(error) if error.is_forbidden() && layout.root().is_dir() => {
+                log::debug!("{error}: {}", error.source);
+            }
+            created => created?,
         }
-        let tag = layout.root().join(TAG_NAME);
-        if !tag.exists() {
-            disk::write_atomically(&tag, TAG)?;
-        }
-        let cache = Self::of(layout);
-        if cache.writers == Writers::Owner
-            && let Err(error) = disk::close_dir(&cache.layout.locks())
-        {
-            log::debug!("{error}: {}", error.source);
-        }
-        Ok(cache)
+        Ok(Self::of(layout))
     }
 
     fn of(layout: CacheLayout) -> Self {
         let writers = writers(&layout);
-        if writers == Writers::Others {
+        if writers == Writers::Anyone {
             log::info!(
-                "other users can write to the package cache `{}`, so its packages are copied and hashed before use, \
+                "every user can write to the package cache `{}`, so its packages are copied and hashed before use, \
                  and its records are ignored",
                 layout.dir().display()
             );
@@ -148,7 +135,7 @@ impl PackageCache {
         }
     }
 
-    /// What is known about installed directories, unless others can write to the cache.
+    /// What is known about installed directories, unless the cache is shared.
     pub(super) fn installed(&self) -> Option<&InstalledNotes> {
         (!self.is_shared()).then_some(&self.installed)
     }
@@ -156,7 +143,7 @@ impl PackageCache {
     /// The same cache, as part of a repository whose author may have put packages into it.
     #[must_use]
     pub fn in_checkout(self) -> Self {
-        Self { writers: Writers::Others, ..self }
+        Self { writers: Writers::Anyone, ..self }
     }
 
     /// Sets which keys are revoked and whether signatures are enforced. Packages that do not meet
@@ -184,10 +171,10 @@ impl PackageCache {
         self.has_grown.load(Ordering::Relaxed)
     }
 
-    /// Whether other users can write to the cache, so that its files must be copied and hashed
-    /// before use.
+    /// Whether every user or the author of the repository can write to the cache, so that its files
+    /// must be copied and hashed before use.
     pub fn is_shared(&self) -> bool {
-        self.writers == Writers::Others
+        self.writers == Writers::Anyone
     }
 
     /// Creates a cache in a new hidden directory in `dir`, which is created if it is missing. It is
@@ -222,11 +209,6 @@ impl PackageCache {
             Some(dir) => dir.path().clone(),
             None => self.layout.archives().join("new"),
         }
-    }
-
-    /// The partial download of an archive.
-    pub fn partial(&self, digest: Sha256Digest) -> RootedPath {
-        self.layout.archives().join(disk::partial_name(digest))
     }
 
     /// Locks the entry of `digest`, which need not exist; `None` if another process holds the lock.
@@ -270,7 +252,7 @@ impl PackageCache {
         Ok(names.iter().filter_map(|name| name.parse().ok()).collect())
     }
 
-    /// Copies an archive to a cache that other users can write to, unless it already has one.
+    /// Copies an archive to a [shared](Self::is_shared) cache, unless it already has one.
     /// Blocks.
     pub fn lend(&self, digest: Sha256Digest, archive: &Path) -> Result<(), StoreError> {
         if !self.has_archive(digest) {
@@ -345,7 +327,7 @@ impl PackageCache {
     /// The record of an archive, trusted or not. A record that is damaged or about another archive
     /// is ignored.
     pub(super) fn written_record(&self, digest: Sha256Digest) -> Option<CacheRecord> {
-        let bytes = self.read(&self.layout.record(digest), RECORD_CAP)?;
+        let bytes = disk::read_capped(&self.layout.record(digest), RECORD_CAP).ok()?;
         CacheRecord::parse(&bytes).filter(|record| record.digest == digest)
     }
 
@@ -367,13 +349,17 @@ impl PackageCache {
     }
 }
 
-/// Who can write to the cache. If this cannot be determined, the cache is not trusted.
+fn create_missing(layout: &CacheLayout) -> Result<(), DiskError> {
+    layout.parts().iter().try_for_each(|dir| disk::create_private_dir_all(dir))?;
+    let tag = layout.root().join(TAG_NAME);
+    if tag.exists() { Ok(()) } else { disk::write_atomically(&tag, TAG) }
+}
+
 fn writers(layout: &CacheLayout) -> Writers {
-    let is_written = |dir: &Path, sticky| disk::is_written_by_others(dir, sticky).unwrap_or(true);
-    let is_shared = is_written(layout.dir(), StickyBit::Suffices)
-        || is_written(layout.root(), StickyBit::Ignored)
-        || layout.parts().iter().any(|part| part.exists() && is_written(part, StickyBit::Ignored));
-    if is_shared { Writers::Others } else { Writers::Owner }
+    let is_shared = disk::is_world_writable(layout.dir())
+        || disk::is_world_writable(layout.root())
+        || layout.parts().iter().any(|part| disk::is_world_writable(part));
+    if is_shared { Writers::Anyone } else { Writers::Trusted }
 }
 
 /// The names in a directory; empty if it does not exist.

@@ -1,8 +1,7 @@
 //! The plugin cache of `terraform` and `tofu` (`plugin_cache_dir`): packages in the unpacked
 //! layout, to which install directories are linked (facts/providers 6.9, 9.7, 9.8).
 //!
-//! It belongs to the user, and `terraform` and `tofu` also write to it in place. Accidents, attacks
-//! and answers:
+//! `terraform` and `tofu` also write to it, in place. Accidents and answers:
 //! - an entry that is damaged, incomplete, planted, or of another package: the caller uses it only
 //!   if a lock file has the hash of its files, or if the user accepts any entry;
 //! - a tool writes to the files of an entry: they are copies, so neither the package cache nor
@@ -11,20 +10,17 @@
 //!   and moved into place as a whole, and an entry with the right files stays;
 //! - several processes fill the same entry: each moves a complete package into place, and holds the
 //!   lock that `tofu` uses, if the cache belongs to `tofu`;
-//! - links in place of an entry, on its path or inside it, hard links to its files, or files of
-//!   another user, which allow someone to change the program later: such an entry counts as missing
-//!   and is replaced;
 //! - an install directory that is the plugin cache itself under another name: never linked to
 //!   itself.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use crate::address::Tool;
-use crate::disk::{self, InnerLinks, RecordLock, RootedPath};
+use crate::disk::{self, RecordLock, RootedPath};
 use crate::document::PackageId;
 use crate::hash::PackageHash;
-use crate::package::is_plugin_name;
+use crate::package::plugin_in;
 use crate::store::install_store::copy_unchanged;
 use crate::store::installed_note::key_of_new;
 use crate::store::{InstallStore, InstalledPackage, PackageCache, StoreError};
@@ -44,39 +40,19 @@ pub struct PluginCache {
     entries: InstallStore,
     tool: Tool,
     unlocked: UnlockedEntries,
-    is_in_checkout: bool,
 }
 
 /// The lock of an entry.
 #[derive(Debug)]
 pub struct EntryLock {
-    /// `None` for `terraform`, which does not lock entries.
+    /// `None` for `terraform`, which does not lock entries, and if this user cannot write the lock file.
     _lock: Option<RecordLock>,
 }
 
 impl PluginCache {
     /// The plugin cache of `tool` in `dir`, an absolute path that need not exist.
-    pub fn new(dir: &Path, tool: Tool, unlocked: UnlockedEntries) -> Self {
-        // Removes redundant components, because links will contain the path.
-        let dir: PathBuf = dir.components().collect();
-        Self {
-            entries: InstallStore::new(RootedPath::new(dir)),
-            tool,
-            unlocked,
-            is_in_checkout: false,
-        }
-    }
-
-    /// The same plugin cache, as part of a repository. Its author may have put entries into it, and
-    /// their hashes into the lock file.
-    #[must_use]
-    pub fn in_checkout(self) -> Self {
-        Self { is_in_checkout: true, unlocked: UnlockedEntries::Refused, ..self }
-    }
-
-    /// Whether an entry only counts if the package cache knows its files.
-    pub fn needs_voucher(&self) -> bool {
-        self.is_in_checkout
+    pub fn new(dir: RootedPath, tool: Tool, unlocked: UnlockedEntries) -> Self {
+        Self { entries: InstallStore::new(dir), tool, unlocked }
     }
 
     pub fn dir(&self) -> &Path {
@@ -88,50 +64,19 @@ impl PluginCache {
         self.unlocked
     }
 
-    /// The `h1:` hash of the entry of package `id`; `None` if it is missing or must not be used. Its
+    /// The `h1:` hash of the entry of package `id`; `None` if it is missing or cannot be read. Its
     /// files are not read if `cache` remembers them.
     pub fn hash(&self, id: &PackageId, cache: Option<&PackageCache>) -> Option<PackageHash> {
-        self.own_hash(id, cache).unwrap_or_else(|error| {
+        self.entries.hash(id, cache).unwrap_or_else(|error| {
             log::info!("skipping an entry of the plugin cache: {error}");
             None
         })
     }
 
-    /// The hash of an entry, if all its files belong to the plugin cache.
-    fn own_hash(
-        &self,
-        id: &PackageId,
-        cache: Option<&PackageCache>,
-    ) -> Result<Option<PackageHash>, StoreError> {
-        let entry = self.entries.dir(id);
-        if !entry.is_there()? {
-            return Ok(None);
-        }
-        disk::refuse_foreign_below(&entry, InnerLinks::Refused)?;
-        self.entries.hash(id, cache)
-    }
-
-    /// Whether package `id` in `store` is a link to its entry, which other users cannot exchange.
-    pub fn is_linked_from(&self, id: &PackageId, store: &InstallStore) -> bool {
-        let place = store.dir(id);
-        place.refuse_links().is_ok()
-            && fs::read_link(place).is_ok_and(|target| target == *self.entries.dir(id))
-            && self.is_named_by_user(id)
-    }
-
     /// Whether the entry of package `id` contains a plugin. `terraform` and `tofu` ignore entries
     /// without one.
     pub fn has_plugin(&self, id: &PackageId) -> bool {
-        let dir = self.entries.dir(id);
-        let names = disk::file_names(&dir).unwrap_or_default();
-        let is_plugin = |name: &String| is_plugin_name(name, id.addr.ty());
-        let mut plugins = names.iter().filter(|name| is_plugin(name));
-        plugins.any(|name| dir.join(name).is_file())
-    }
-
-    /// Whether only this user and the administrator can rename the directories of an entry.
-    pub fn is_named_by_user(&self, id: &PackageId) -> bool {
-        disk::refuse_foreign_way(&self.entries.dir(id)).is_ok()
+        plugin_in(&self.entries.dir(id), id.addr.ty()).is_ok_and(|plugin| plugin.is_some())
     }
 
     /// Locks the entry of package `id`, which need not exist, in the same way as the tool that owns
@@ -141,11 +86,11 @@ impl PluginCache {
             return Ok(Some(EntryLock { _lock: None }));
         }
         let path = self.lock_path(id);
-        if let Some(dir) = path.dir() {
-            disk::create_dir_all(&dir)?;
+        let created = path.dir().map_or(Ok(()), |dir| disk::create_dir_all(&dir));
+        match created.and_then(|()| RecordLock::try_exclusive(&path)) {
+            Err(error) if error.is_forbidden() => Ok(Some(EntryLock { _lock: None })),
+            lock => Ok(lock?.map(|lock| EntryLock { _lock: Some(lock) })),
         }
-        let lock = RecordLock::try_exclusive(&path)?;
-        Ok(lock.map(|lock| EntryLock { _lock: Some(lock) }))
     }
 
     /// Fills the entry of package `id` with the files of `package`, unless it already has them. The
@@ -183,16 +128,16 @@ impl PluginCache {
         store: &InstallStore,
     ) -> Result<(), StoreError> {
         let (entry, place) = (self.entries.dir(id), store.dir(id));
-        let private = disk::refuse_foreign_way(&entry)
-            .and_then(|()| disk::refuse_foreign_below(&entry, InnerLinks::Refused));
-        // Behind a link, others may exchange the entry, and the link itself may point elsewhere later.
-        let is_direct = !place.is_symlink() && (private.is_ok() || place.refuse_links().is_ok());
-        if (is_direct && is_same(&entry, &place))
-            || (private.is_ok() && self.is_linked_from(id, store))
+        // After a failure, `InstallStore::make_executable` replaces the link with a copy.
+        if let Some(plugin) = self.entries.unexecutable_plugin(id)
+            && let Err(error) = disk::make_executable(&plugin)
         {
+            log::info!("{error}: {}", error.source);
+        }
+        if is_same(&entry, &place) {
             return Ok(());
         }
-        if let Err(error) = private.and_then(|()| disk::link_dir(&entry, &place)) {
+        if let Err(error) = disk::link_dir(&entry, &place) {
             let cause = &error.source;
             log::info!("{error} ({cause}): copying {id} instead");
             let staged = store.staging(id)?;

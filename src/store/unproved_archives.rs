@@ -5,6 +5,7 @@ use crate::disk;
 use crate::document::{ArchiveEntry, PackageId, Record, Verdict, VersionDocument};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::store::mirror_store::DOCUMENT_CAP;
+use crate::store::mirror_store::h1_if_valid;
 use crate::store::version_proof::claims_signature;
 use crate::store::{KeptPackage, MirrorStore, ProviderProofs, StoreError};
 
@@ -50,7 +51,7 @@ impl MirrorStore {
         };
         let archive = self.fetch_archive(id)?;
         let sha256 = disk::sha256(&archive)?;
-        let Some(h1) = self.hashes.h1_of(&archive, sha256) else {
+        let Some(h1) = h1_if_valid(&archive) else {
             return Ok(None);
         };
         // Otherwise somebody may have put it there for `mirror` to list it.

@@ -8,6 +8,7 @@ use crate::disk;
 use crate::document::{PackageId, Record};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::store::mirror_records::RECORD_CAP;
+use crate::store::mirror_store::h1_if_valid;
 use crate::store::provider_files::ProviderFiles;
 use crate::store::{
     FiledRecord, MirrorStore, ProviderProofs, ReadRecords, RecordForm, StoreError, VersionProof,
@@ -162,7 +163,7 @@ impl MirrorStore {
     fn h1_of(&self, id: &PackageId, record: &Record) -> Option<PackageHash> {
         let archive = self.fetch_archive(id).ok()?;
         let is_right = disk::sha256(&archive).is_ok_and(|it| it == record.sha256);
-        if is_right { self.hashes.h1_of(&archive, record.sha256) } else { None }
+        if is_right { h1_if_valid(&archive) } else { None }
     }
 }
 

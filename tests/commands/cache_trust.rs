@@ -66,24 +66,6 @@ fn edit_with_the_old_time_is_noticed_where_it_was_made() {
 }
 
 #[test]
-fn pull_request_cannot_bring_the_installed_provider() {
-    let scene = warm();
-    let installed = scene.installed_in("b", "1.0.0", "");
-    fs::create_dir_all(&installed).unwrap();
-    fs::write(installed.join(EXECUTABLE), EVIL).unwrap();
-    let evil = provender::package::h1_of_directory(&installed).unwrap();
-    let lock_file = scene.cx.read("b/.terraform.lock.hcl");
-    let allowing = lock_file.replace("hashes = [\n", &format!("hashes = [\n    \"{evil}\",\n"));
-    scene.cx.write("b/.terraform.lock.hcl", allowing);
-    let verify = ["verify", "--platform", LINUX, "--chdir", "b"];
-    let outcome = scene.run(verify).expect_code(10);
-    assert!(outcome.to_string().contains("has others"), "{outcome}");
-    scene.install_in("b", ["--locked"]).expect_code(0);
-    assert_is_published(&scene, &installed);
-    scene.run(verify).expect_code(0);
-}
-
-#[test]
 fn cache_in_the_checkout_proves_nothing() {
     let scene = warm();
     // As CI systems need it that only keep files of the project.
@@ -96,28 +78,6 @@ fn cache_in_the_checkout_proves_nothing() {
     assert_is_published(&scene, &scene.installed_in("b", "1.0.0", ""));
 }
 
-#[test]
-fn empty_cache_does_not_help_a_pull_request() {
-    let scene = warm();
-    let installed = scene.installed_in("b", "1.0.0", "");
-    fs::create_dir_all(&installed).unwrap();
-    fs::write(installed.join(EXECUTABLE), EVIL).unwrap();
-    let evil = provender::package::h1_of_directory(&installed).unwrap();
-    let lock_file = scene.cx.read("b/.terraform.lock.hcl");
-    let allowing = lock_file.replace("hashes = [\n", &format!("hashes = [\n    \"{evil}\",\n"));
-    scene.cx.write("b/.terraform.lock.hcl", allowing);
-    fs::remove_dir_all(scene.cx.cache()).unwrap();
-    for arguments in [["--locked", "--offline"], ["--no-cache", "--offline"]] {
-        scene.install_in("b", arguments).expect_code(12);
-    }
-    scene.install_in("b", ["--locked"]).expect_code(0);
-    assert_is_published(&scene, &installed);
-    scene.registry.clear_requests();
-    let outcome = scene.install_in("b", ["--locked"]).expect_code(0);
-    assert!(outcome.stdout.contains("kept 1 provider"), "{outcome}");
-    assert_eq!(scene.registry.request_lines(), [""; 0]);
-}
-
 /// Writes an archive with another program into the filesystem mirror `dir`; the `h1:` hash of its files.
 fn write_evil_archive(scene: &Scene, dir: &str) -> String {
     let program = Member { name: EXECUTABLE.to_owned(), mode: 0o755, content: EVIL.to_vec() };
@@ -127,54 +87,18 @@ fn write_evil_archive(scene: &Scene, dir: &str) -> String {
     archive::h1(&evil).unwrap()
 }
 
-/// Installs the evil program in root module `b` by hand, and allows it in the lock file.
-fn bring_evil(scene: &Scene, h1: &str) {
-    let installed = scene.installed_in("b", "1.0.0", "");
-    fs::remove_dir_all(&installed).unwrap();
-    fs::create_dir_all(&installed).unwrap();
-    fs::write(installed.join(EXECUTABLE), EVIL).unwrap();
-    let lock_file = scene.cx.read("b/.terraform.lock.hcl");
-    let allowing = lock_file.replace("hashes = [\n", &format!("hashes = [\n    \"{h1}\",\n"));
-    scene.cx.write("b/.terraform.lock.hcl", allowing);
-}
-
 #[test]
-fn package_of_one_checkout_does_not_vouch_for_another() {
-    for more in [&[][..], &["--recursive"]] {
-        let scene = Scene::usual();
-        for root in ["a", "b"] {
-            scene.root_in(root, [("acme/net", "1.0.0")]);
-        }
-        scene.install_in("b", ["--no-cache"]).expect_code(0);
-        let h1 = write_evil_archive(&scene, "terraform.d/plugins");
-        let usual = ["install", "--platform", LINUX, "--chdir", "a"];
-        let outcome = scene.cx.run(usual.iter().chain(more)).expect_code(0);
-        assert!(outcome.stderr.contains("in this repository"), "{outcome}");
-        assert_eq!(tree::names(&scene.cx.cache().join("v1/archives")), [""; 0]);
-        fs::remove_dir_all(scene.cx.work().join("terraform.d")).unwrap();
-        bring_evil(&scene, &h1);
-        scene.install_in("b", ["--locked"]).expect_code(0);
-        assert_is_published(&scene, &scene.installed_in("b", "1.0.0", ""));
+fn vendored_archive_stays_out_of_the_package_cache() {
+    let method = "provider_installation {\n  filesystem_mirror {\n    path = \"vendor\"\n  }\n}\n";
+    for (dir, config) in [("terraform.d/plugins", ""), ("vendor", method)] {
+        let mut scene = Scene::usual();
+        scene.cx.config(config);
+        scene.root([("acme/net", "1.0.0")]);
+        let h1 = write_evil_archive(&scene, dir);
+        scene.install([]).expect_code(0);
+        assert!(scene.lock_file().unwrap().contains(&h1));
+        assert_eq!(tree::names(&scene.cx.cache().join("v1/archives")), [""; 0], "{dir}");
     }
-}
-
-#[test]
-fn unsigned_package_in_the_cache_does_not_vouch_where_another_archive_is_locked() {
-    let mut scene = Scene::usual();
-    for root in ["a", "b"] {
-        scene.root_in(root, [("acme/net", "1.0.0")]);
-    }
-    scene.install_in("b", ["--no-cache"]).expect_code(0);
-    let h1 = write_evil_archive(&scene, "mirror");
-    let host = scene.registry.host_block(HOST);
-    scene.cx.config(&format!(
-        "{host}\nprovider_installation {{\n  filesystem_mirror {{\n    path = \"../mirror\"\n  }}\n}}\n"
-    ));
-    scene.install_in("a", []).expect_code(0);
-    scene.cx.config(&host);
-    bring_evil(&scene, &h1);
-    scene.install_in("b", ["--locked"]).expect_code(0);
-    assert_is_published(&scene, &scene.installed_in("b", "1.0.0", ""));
 }
 
 #[test]
@@ -242,7 +166,7 @@ mod rights {
     }
 
     #[test]
-    fn new_cache_and_its_locks_are_their_owners_alone() {
+    fn new_cache_is_private() {
         let scene = warm();
         let root = scene.cx.cache().join("v1");
         let mode = |path: &Path| path.metadata().unwrap().permissions().mode() & 0o777;
@@ -253,19 +177,16 @@ mod rights {
                 assert_eq!(mode(&path), 0o700, "{}", path.display());
             }
         }
-        for lock in fs::read_dir(root.join("locks")).unwrap() {
-            assert_eq!(mode(&lock.unwrap().path()), 0o600);
-        }
     }
 
     #[test]
-    fn records_of_a_cache_that_others_may_write_are_not_believed() {
+    fn records_of_a_cache_that_everybody_may_write_are_not_believed() {
         let scene = warm();
-        set_mode(&scene.cx.cache().join("v1"), 0o775);
+        set_mode(&scene.cx.cache().join("v1"), 0o777);
         let (archive, unpacked) = scene.cached("1.0.0");
         fs::write(unpacked.join(EXECUTABLE), EVIL).unwrap();
         let outcome = scene.install_in("b", ["-v"]).expect_code(0);
-        let words = "other users can write to the package cache";
+        let words = "every user can write to the package cache";
         assert!(outcome.stderr.contains(words), "{outcome}");
         assert_is_published(&scene, &scene.installed_in("b", "1.0.0", ""));
         assert_eq!(scene.downloads("acme/net", "1.0.0"), 0, "its bytes fit");

@@ -1,5 +1,6 @@
 //! A root module whose module lock, installed modules and module cache are changed, one and two at a time: `install --locked`
-//! never leaves other files than the publisher's, and `verify` and `lock --check` never call others right.
+//! never leaves other files than the publisher's, and `verify` and `lock --check` never call others right. `verify` skips a
+//! module that is not locked.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -160,7 +161,7 @@ fn no_two_changes_of_modules_pass_off_other_files() {
         let locked = fs::read_to_string(dir(&scene, "a").join(LOCK)).unwrap_or_default();
         let verified = scene.scene.cx.run(["verify", "-C", "a"]);
         let there = module(&scene);
-        let is_right = there.is_empty() || there == expected;
+        let is_right = there.is_empty() || there == expected || !locked.contains("module \"x\"");
         judge("verified", verified.code, is_right);
         let checked = ["lock", "--check", "--modules-only", "-C", "a"];
         let checked = scene.scene.cx.run(checked);

@@ -1,5 +1,6 @@
 //! A root module whose lock file, installed packages and package cache are changed, one and two at a time: `install --locked`
-//! never leaves other files in place than the publisher's, and `verify` never calls others right.
+//! never leaves other files in place than the publisher's, and `verify` never calls others right, unless the lock file allows
+//! them. `verify --registry` fails then.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -152,7 +153,11 @@ fn no_two_changes_of_a_root_module_pass_off_other_files() {
         if one.0 != other.0 {
             other.1(&scene);
         }
-        let is_other = || tree::tree_with_digests(&place) != expected;
+        let is_reported = || {
+            let registry = ["verify", "--registry", "--platform", LINUX, "-C", "a"];
+            scene.run(registry).code == 10
+        };
+        let is_other = || tree::tree_with_digests(&place) != expected && !is_reported();
         if has_cache {
             let verified = scene.run(["verify", "--platform", LINUX, "-C", "a"]);
             if verified.code == 0 && is_other() {

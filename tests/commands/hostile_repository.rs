@@ -3,7 +3,7 @@
 use std::ffi::OsStr;
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::{PermissionsExt, symlink};
+use std::os::unix::fs::symlink;
 
 use super::install_modules::{MANIFEST, call, far, file, scene};
 use super::scene::{HOST, LINUX, Scene};
@@ -219,25 +219,6 @@ fn what_is_only_behind_a_link_fails_a_check() {
 }
 
 #[test]
-fn a_provider_that_the_repository_brings_is_not_called_right() {
-    // Some CI systems only keep what is in the checkout, so a variable may lead there.
-    for plugins in ["terraform.d/plugins", ".local/terraform/plugins"] {
-        let mut scene = Scene::usual();
-        scene.cx.env("XDG_DATA_HOME", scene.cx.work().join(".local"));
-        scene.root([("acme/net", "~> 1.0")]);
-        let dir = format!("{plugins}/{HOST}/acme/net/1.9.9/{LINUX}");
-        let plugin = scene.cx.write(&format!("{dir}/terraform-provider-net_v1.9.9"), "evil");
-        fs::set_permissions(plugin, fs::Permissions::from_mode(0o755)).unwrap();
-        let outcome = scene.install([]).expect_code(0);
-        let expected = "in this repository, not from its registry";
-        assert!(outcome.stderr.contains(expected), "{plugins}: {outcome}");
-        let outcome = scene.run(["verify"]).expect_code(11);
-        let expected = "only the repository's own lock file confirms it";
-        assert!(outcome.stdout.contains(expected), "{plugins}: {outcome}");
-    }
-}
-
-#[test]
 fn the_record_of_modules_leads_to_no_configuration_of_others() {
     let scene = scene();
     let path = scene.registry.url("/stolen/");
@@ -410,20 +391,16 @@ fn configuration_that_may_differ_when_the_tools_run_fails_a_check() {
 }
 
 #[test]
-fn a_link_in_place_of_an_installed_package_is_replaced() {
+fn a_link_in_place_of_an_installed_module_is_replaced() {
     let scene = scene();
-    scene.root([("acme/net", "1.0.0")]);
-    scene.cx.write("calls.tf", call("m", &served(&scene, "/m.zip", "")));
+    scene.cx.write("main.tf", call("m", &served(&scene, "/m.zip", "")));
     scene.install([]).expect_code(0);
-    let provider = format!("providers/{HOST}/acme/net/1.0.0/{LINUX}");
-    for (package, decoy) in [("modules/m", "a"), (&provider, "b")] {
-        let (package, decoy) =
-            (scene.cx.work().join(".terraform").join(package), scene.cx.work().join(decoy));
-        fs::rename(&package, &decoy).unwrap();
-        symlink(decoy, &package).unwrap();
-        scene.install([]).expect_code(0);
-        assert!(!package.is_symlink());
-    }
+    let package = scene.cx.work().join(".terraform/modules/m");
+    let decoy = scene.cx.work().join("decoy");
+    fs::rename(&package, &decoy).unwrap();
+    symlink(decoy, &package).unwrap();
+    scene.install([]).expect_code(0);
+    assert!(!package.is_symlink());
 }
 
 #[test]

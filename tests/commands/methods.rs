@@ -77,14 +77,6 @@ fn unpacked_package_of_a_mirror_is_linked_to() {
     let target = fs::canonicalize(dir.join(format!("{HOST}/acme/net/1.0.0/{LINUX}")));
     assert_eq!(fs::read_link(&installed).ok(), target.ok());
     assert_eq!(tree::tree_with_digests(&dir), before);
-    // Unless other users could exchange it later.
-    #[cfg(unix)]
-    {
-        let open = std::os::unix::fs::PermissionsExt::from_mode(0o777);
-        fs::set_permissions(dir.join(HOST), open).unwrap();
-        scene.install([]).expect_code(0);
-        assert!(installed.is_dir() && !installed.is_symlink());
-    }
 }
 
 #[test]
@@ -97,6 +89,7 @@ fn changed_files_of_an_unpacked_package_do_not_fit_the_lock_file() {
     scene.install([]).expect_code(0);
     let lock = scene.lock_file();
     scene.cx.write(&plugin, "two");
+    scene.uninstall_in(".");
     let outcome = scene.install([]).expect_code(10);
     assert!(outcome.stderr.contains("the lock file allows"), "{outcome}");
     assert_eq!(scene.lock_file(), lock);
@@ -310,24 +303,8 @@ fn vendor_directory_of_the_place_where_it_was_started_counts() {
         format!("terraform.d/plugins/{HOST}/acme/net/9.0.0/{LINUX}/terraform-provider-net");
     scene.cx.write(&plugin, "x");
     scene.root_in("a", [("acme/net", "")]);
-    let outcome = scene.install_in("a", []).expect_code(0);
-    assert!(outcome.stderr.contains("in this repository"), "{outcome}");
+    scene.install_in("a", []).expect_code(0);
     assert!(scene.cx.read("a/.terraform.lock.hcl").contains("9.0.0"));
-}
-
-#[test]
-fn archive_in_the_vendor_directory_is_vouched_for_by_the_repository_alone() {
-    let scene = Scene::usual();
-    let archive = scene.registry.archive_bytes("acme/net", "1.0.0", LINUX);
-    let name = paths::filename("acme/net", "1.0.0", LINUX);
-    let place = format!("terraform.d/plugins/{HOST}/acme/net/{name}");
-    scene.cx.write(&place, archive);
-    scene.root([("acme/net", "")]);
-    let outcome = scene.install([]).expect_code(0);
-    assert!(outcome.stderr.contains("in this repository"), "{outcome}");
-    let verify = ["verify", "--platform", LINUX];
-    let outcome = scene.run(verify).expect_code(11);
-    assert!(outcome.stdout.contains("in this repository"), "{outcome}");
 }
 
 #[test]
@@ -372,7 +349,6 @@ fn settings_for_requests_are_reported_where_requests_are_made() {
     let verify = ["verify", "--lock", ".terraform.lock.hcl", "--platform", LINUX];
     for arguments in [
         &[&verify[..], &["--mirror", "mirror"]].concat()[..],
-        &["verify", "--platform", LINUX],
         &["auth", "status"],
         &["install", "--platform", LINUX, "--offline"],
     ] {

@@ -27,7 +27,7 @@ struct Waiting {
 impl Waiting {
     fn start(scene: &Scene, arguments: &[&str]) -> Self {
         let path = RootedPath::new(scene.cx.work().join("far")).join(".provender.lock");
-        let lock = FileLock::try_exclusive_among_users(&path).unwrap().expect("the lock is free");
+        let lock = FileLock::try_exclusive(&path).unwrap().expect("the lock is free");
         let mut command = scene.cx.command(arguments);
         command.stdout(Stdio::null()).stderr(Stdio::piped());
         let mut child = command.spawn().unwrap();

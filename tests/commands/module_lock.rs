@@ -389,12 +389,7 @@ fn install_takes_the_locked_version_and_tells_what_is_not_locked() {
     scene.install(["--modules-only"]).expect_code(0);
     assert!(version(&scene));
     let outcome = scene.install(["--modules-only", "--upgrade"]).expect_code(0);
-    let told = "note: `.provender.lock.hcl` is unchanged; run `provender lock --upgrade` to lock the newest modules\n";
-    assert!(outcome.stderr.contains(told), "{outcome}");
-    assert!(!version(&scene));
-    // What is installed is newer than what is locked.
-    let outcome = scene.install(["--modules-only", "--locked"]).expect_code(0);
-    assert!(outcome.stdout.contains("installed 1 module"), "{outcome}");
+    assert!(outcome.stderr.contains("run `provender lock --upgrade` to upgrade them"), "{outcome}");
     assert!(version(&scene));
     scene.cx.write("main.tf", far() + &far().replace("\"far\"", "\"more\""));
     let outcome = scene.install(["--modules-only"]).expect_code(0);

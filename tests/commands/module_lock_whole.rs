@@ -169,6 +169,7 @@ fn a_locked_version_that_the_call_does_not_allow_is_resolved_anew() {
     let outcome = scene.install(["--modules-only"]).expect_code(0);
     let told = "note: different in `.provender.lock.hcl`: `far`; run `provender lock`";
     assert!(outcome.stderr.contains(told), "{outcome}");
+    scene.uninstall_in(".");
     let outcome = scene.run(["verify"]).expect_code(11);
     let told = "the source, version or directory in the module lock does not match the call";
     assert!(outcome.stdout.contains(told), "{outcome}");

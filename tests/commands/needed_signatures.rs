@@ -191,8 +191,7 @@ fn enforced_signature_is_asked_of_what_is_there() {
     let net = format!("{TOFU}/acme/net");
     scene.mirror([&net]).expect_code(0);
     let commands = [
-        &["install", "--locked"][..],
-        &["verify"],
+        &["verify", "--registry"][..],
         &["mirror", "--to", "mirror", &net],
         &["mirror", "--to", "copy", "--from", "mirror", &net],
         &["lock", "--from", "mirror"],

@@ -38,7 +38,9 @@ fn links_of_a_repository_lead_no_provider_out_of_it() {
         let scene = Scene::usual();
         scene.root([("acme/net", "1.0.0")]);
         let outside = plant(scene.cx.path("outside"), &scene.cx.work().join(&link));
-        refuses(&scene.install([]).expect_code(1), &outside, &link);
+        let outcome = scene.install([]).expect_code(1);
+        refuses(&outcome, &outside, &link);
+        assert!(outcome.stderr.contains("`TF_PLUGIN_CACHE_DIR`"), "{outcome}");
     }
 }
 

@@ -3,7 +3,7 @@
 #![cfg(unix)]
 
 use std::fs;
-use std::os::unix::fs::{MetadataExt, PermissionsExt};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use super::scene::{HOST, LINUX, Scene, lock_header, shows};
@@ -221,78 +221,6 @@ fn entry_that_is_a_link_is_replaced_and_not_followed() {
 }
 
 #[test]
-fn link_to_a_strangers_files_is_not_followed_though_they_fit() {
-    for linked in ["entry", "file", "directory on the way"] {
-        let scene = warm();
-        let path = match linked {
-            "entry" => entry(&scene),
-            "file" => entry(&scene).join(EXECUTABLE),
-            _ => plugins(&scene).join(HOST),
-        };
-        let theirs = scene.cx.path("theirs");
-        fs::rename(&path, &theirs).unwrap();
-        std::os::unix::fs::symlink(&theirs, &path).unwrap();
-        for root in ["a", "b"] {
-            scene.install_in(root, ["--locked"]).expect_code(0);
-            let installed = fs::canonicalize(place(&scene, root).join(EXECUTABLE)).unwrap();
-            let theirs = fs::canonicalize(&theirs).unwrap();
-            assert!(!installed.starts_with(theirs), "{linked}, {root}");
-        }
-    }
-}
-
-#[test]
-fn nothing_links_to_a_plugin_cache_that_everybody_may_write() {
-    let scene = warm();
-    fs::set_permissions(plugins(&scene), fs::Permissions::from_mode(0o777)).unwrap();
-    scene.install_in("b", ["--locked"]).expect_code(0);
-    assert!(!place(&scene, "b").is_symlink());
-    assert_ne!(inode(&place(&scene, "b")), inode(&entry(&scene)));
-}
-
-#[test]
-fn files_that_a_stranger_could_change_later_are_not_linked_though_they_fit() {
-    type Prepare = fn(&Scene) -> std::io::Result<()>;
-    let others: [(&str, Prepare); 6] = [
-        ("a plugin that a group may write", |scene| {
-            std::os::unix::fs::chown(entry(scene).join(EXECUTABLE), None, Some(65534))?;
-            fs::set_permissions(entry(scene).join(EXECUTABLE), fs::Permissions::from_mode(0o775))
-        }),
-        ("a plugin that everybody may write", |scene| {
-            fs::set_permissions(entry(scene).join(EXECUTABLE), fs::Permissions::from_mode(0o777))
-        }),
-        ("another name of the plugin", |scene| {
-            fs::hard_link(entry(scene).join(EXECUTABLE), scene.cx.path("theirs"))
-        }),
-        ("another name of another file", |scene| {
-            fs::hard_link(entry(scene).join("LICENSE.txt"), scene.cx.path("theirs"))
-        }),
-        ("a plugin of another user", |scene| {
-            std::os::unix::fs::chown(entry(scene).join(EXECUTABLE), Some(65534), None)
-        }),
-        ("a directory of another user", |scene| {
-            std::os::unix::fs::chown(entry(scene), Some(65534), None)
-        }),
-    ];
-    for (what, prepare) in others {
-        let scene = warm();
-        match prepare(&scene) {
-            // Only the administrator can give files away.
-            Err(error) if error.kind() == std::io::ErrorKind::PermissionDenied => continue,
-            prepared => prepared.unwrap(),
-        }
-        let theirs = (inode(&entry(&scene)), inode(&entry(&scene).join(EXECUTABLE)));
-        for root in ["a", "b"] {
-            scene.install_in(root, ["--locked"]).expect_code(0);
-            let installed = place(&scene, root);
-            let installed = (inode(&installed), inode(&installed.join(EXECUTABLE)));
-            assert!(installed.0 != theirs.0 && installed.1 != theirs.1, "{what}, {root}");
-        }
-        assert_entry_is_whole(&scene);
-    }
-}
-
-#[test]
 fn entry_that_would_take_hours_or_exhaust_the_stack_is_replaced() {
     type Prepare = fn(&Path);
     let endless: [(&str, Prepare); 2] = [
@@ -368,19 +296,6 @@ installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (unauthentica
     assert_eq!(hashes, 1, "{lock_file}");
     let whole = scene.registry.h1("acme/net", "1.0.0", LINUX);
     assert!(!lock_file.contains(&whole), "{lock_file}");
-}
-
-#[test]
-fn no_entry_will_do_that_others_could_have_renamed() {
-    let mut scene = warm();
-    allow_any(&mut scene);
-    fs::write(entry(&scene).join("extra"), "").unwrap();
-    fs::remove_file(scene.cx.work().join("b/.terraform.lock.hcl")).unwrap();
-    let host = plugins(&scene).join(HOST);
-    fs::set_permissions(host, fs::Permissions::from_mode(0o777)).unwrap();
-    let outcome = scene.install_in("b", []).expect_code(0);
-    assert!(!outcome.stderr.contains("without verification"), "{outcome}");
-    assert!(!place(&scene, "b").join("extra").exists());
 }
 
 #[test]
@@ -470,7 +385,7 @@ fn plugin_cache_that_is_the_install_directory_is_not_linked_to_itself() {
 }
 
 #[test]
-fn entry_that_leads_back_to_the_root_module_becomes_one_of_its_own() {
+fn entry_that_leads_back_to_the_root_module_does_not_become_a_loop() {
     let mut scene = warm();
     allow_any(&mut scene);
     // The root module has the files, and the entry is a link to them.
@@ -479,8 +394,7 @@ fn entry_that_leads_back_to_the_root_module_becomes_one_of_its_own() {
     std::os::unix::fs::symlink(place(&scene, "a"), entry(&scene)).unwrap();
     fs::remove_file(scene.cx.work().join("a/.terraform.lock.hcl")).unwrap();
     scene.install_in("a", []).expect_code(0);
-    assert_entry_is_whole(&scene);
-    assert_linked(&scene, "a");
+    assert!(place(&scene, "a").join(EXECUTABLE).is_file());
 }
 
 #[test]
@@ -521,16 +435,4 @@ fn many_at_once_share_one_plugin_cache() {
             }
         }
     }
-}
-
-#[test]
-fn nothing_links_through_a_link_that_others_can_exchange() {
-    let mut scene = warm();
-    let open = scene.cx.path("open");
-    fs::create_dir(&open).unwrap();
-    fs::set_permissions(&open, fs::Permissions::from_mode(0o777)).unwrap();
-    std::os::unix::fs::symlink(plugins(&scene), open.join("link")).unwrap();
-    scene.cx.env("TF_PLUGIN_CACHE_DIR", open.join("link"));
-    scene.install_in("b", ["--locked"]).expect_code(0);
-    assert!(!place(&scene, "b").is_symlink());
 }

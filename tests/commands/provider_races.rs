@@ -1,12 +1,10 @@
-//! Runs that work on the providers of one mirror, or on one package cache, at the same time.
-
-use std::time::Duration;
+//! Runs that work on the providers of one mirror at the same time.
 
 use super::key_trust::taken_over;
 use super::needed_signatures::write_unsigned_mirror;
 use super::scene::{LINUX, Scene};
 use crate::support::registry::paths;
-use crate::support::{Fault, ProviderSpec, Reply, TestServer, When};
+use crate::support::{Fault, Reply, TestServer};
 
 const NET: &str = "registry.example.test/acme/net";
 const WAITS: &str = "waiting for another process that is writing to";
@@ -49,32 +47,6 @@ fn later_of_two_first_runs_adds_nothing_unsigned() {
     let outcome = late.wait().expect_code(10);
     assert!(outcome.stderr.contains("must be signed"), "{outcome}");
     assert!(!scene.mirrored("net").join(name).exists());
-}
-
-#[test]
-fn slow_server_does_not_keep_a_package_from_other_runs() {
-    let net = ProviderSpec::new("acme/net").payload_size(10_000);
-    let scene = Scene::of([net.version("1.0.0").version("2.0.0")]);
-    let slow = Fault::Slow { chunk: 100, pause: Duration::from_secs(1) };
-    let started = |root: &str| {
-        scene.root_in(root, [("acme/net", "1.0.0")]);
-        [scene.start_install_in(root), scene.start_mirror([&format!("{NET}@2.0.0")])]
-    };
-    for version in ["1.0.0", "2.0.0"] {
-        scene.registry.fault_when(&archive(version), When::First(1), slow.clone());
-    }
-    let mut slow = started("a");
-    scene.registry.wait_for(&archive("1.0.0"), 1);
-    scene.registry.wait_for(&archive("2.0.0"), 1);
-    for other in started("b") {
-        other.wait().expect_code(0);
-    }
-    for run in &mut slow {
-        assert!(!run.has_ended(), "the others have waited for it");
-        run.kill();
-    }
-    scene.run(["verify", "--mirror", "mirror"]).expect_code(0);
-    scene.run(["cache", "verify"]).expect_code(0);
 }
 
 /// Verifies the mirror while a run of `mirror` stalls at `path`, after it has reported `added` packages.

@@ -145,25 +145,25 @@ const DAMAGES: [Damage; 20] = [
         Nothing,
     ),
     (
-        "provider installed that is not locked",
+        "provider that is neither required nor locked, which is no problem",
         |scene| {
             let other = dir(scene, "vpn", "3.0.0");
             fs::create_dir_all(&other).unwrap();
             fs::write(other.join("terraform-provider-vpn"), "x").unwrap();
         },
-        &["unlocked 3.0.0 linux_amd64"],
-        11,
-        All,
+        &[],
+        0,
+        Nothing,
     ),
     (
-        "lock file without its h1 hashes",
+        "lock file without its h1 hashes, whose archives are compared instead",
         |scene| {
             fs::remove_dir_all(scene.cx.cache()).unwrap();
             edit_lock(scene, |text| without_lines(&text, |line| line.contains("h1:")));
         },
-        &["incomparable 2.0.0 linux_amd64", "incomparable 1.0.0 linux_amd64"],
-        11,
-        All,
+        &[],
+        0,
+        Nothing,
     ),
     (
         "lock file with nothing but an h1 hash that is another package's",
@@ -181,7 +181,7 @@ const DAMAGES: [Damage; 20] = [
         All,
     ),
     (
-        "lock file with a zh hash in capitals",
+        "lock file with a zh hash in capitals, which `install` accepts",
         |scene| {
             edit_lock(scene, |text| {
                 let line = text.lines().find(|line| line.contains("zh:")).unwrap();
@@ -193,12 +193,12 @@ const DAMAGES: [Damage; 20] = [
                 text.replace(line, &capitals)
             });
         },
-        &["unpublished-hash 2.0.0 -"],
-        10,
-        All,
+        &[],
+        0,
+        Nothing,
     ),
     (
-        "lock file whose hashes are not sorted",
+        "lock file whose hashes are not sorted, which `install` accepts",
         |scene| {
             edit_lock(scene, |text| {
                 let mut lines: Vec<&str> = text.split_inclusive('\n').collect();
@@ -207,9 +207,9 @@ const DAMAGES: [Damage; 20] = [
                 lines.concat()
             });
         },
-        &["hand-edited 2.0.0 -"],
-        11,
-        All,
+        &[],
+        0,
+        Nothing,
     ),
     (
         "lock file with an unresolved merge",
@@ -257,7 +257,7 @@ const DAMAGES: [Damage; 20] = [
                 text[..start].to_owned()
             });
         },
-        &["unlocked 1.0.0 linux_amd64"],
+        &["unlocked - -"],
         11,
         All,
     ),
@@ -302,22 +302,6 @@ fn healthy_root_module_gives_no_finding() {
     );
     assert_eq!(tree::tree_with_digests(&scene.cx.work()), before);
     assert_eq!(scene.registry.request_lines(), [""; 0]);
-}
-
-#[test]
-fn a_lock_without_h1_hashes_is_the_other_form_where_the_package_cache_knows_the_archive() {
-    let scene = installed();
-    edit_lock(&scene, |text| without_lines(&text, |line| line.contains("h1:")));
-    for (more, explanation) in [
-        (&["--json"][..], "the files are those of the locked archive"),
-        (&["--json", "--no-cache"], "the lock file has no `h1` hash for it"),
-    ] {
-        let outcome = verify(&scene, more).expect_code(11);
-        let found = problems(&outcome);
-        let is_right = |it: &String| it.starts_with("incomparable");
-        assert!(!found.is_empty() && found.iter().all(is_right), "{found:?}");
-        assert_eq!(outcome.stdout.matches(explanation).count(), found.len(), "{outcome}");
-    }
 }
 
 #[test]
@@ -467,26 +451,6 @@ hint: create it with `provender lock` or `provender install`, or use `--chdir DI
 }
 
 #[test]
-fn packages_of_other_platforms_are_verified_where_they_are_installed() {
-    let scene = Scene::usual();
-    scene.root([("acme/net", "1.0.0")]);
-    for platform in [LINUX, "darwin_arm64"] {
-        scene.cx.run(["install", "--platform", platform]).expect_code(0);
-    }
-    verify(&scene, &[]).expect_code(0);
-    let other = dir(&scene, "net", "1.0.0").with_file_name("darwin_arm64");
-    let decoy = scene.cx.work().join(format!("{HOST}/acme/net/1.0.0/darwin_arm64"));
-    fs::create_dir_all(decoy.parent().unwrap()).unwrap();
-    fs::rename(&other, decoy).unwrap();
-    scene.cx.write("evil/terraform-provider-net", "x");
-    link(&scene.cx.work().join("evil"), &other);
-    verify(&scene, &[]).expect_code(10);
-    fs::remove_file(&other).unwrap();
-    fs::rename(scene.cx.work().join("evil"), &other).unwrap();
-    verify(&scene, &[]).expect_code(10);
-}
-
-#[test]
 fn no_file_behind_a_link_is_made_executable() {
     let scene = installed();
     let plugin = plugin(&scene);
@@ -494,7 +458,10 @@ fn no_file_behind_a_link_is_made_executable() {
     let (package, outside) = (dir(&scene, "net", "1.0.0"), scene.cx.path("outside"));
     fs::rename(&package, &outside).unwrap();
     link(&outside, &package);
-    let outcome = verify(&scene, &["--fix"]);
-    assert!(outcome.code != 0 && outcome.stderr.contains("symbolic link"), "{outcome}");
-    assert_eq!(plugin.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+    verify(&scene, &["--fix"]).expect_code(0);
+    assert!(!package.is_symlink());
+    assert_eq!(
+        outside.join(plugin.file_name().unwrap()).metadata().unwrap().permissions().mode() & 0o777,
+        0o600
+    );
 }

@@ -171,8 +171,9 @@ fn both_forms_of_h1_are_told_apart() {
     assert_ne!(directory, zip);
     edit_lock(&scene, |text| text.replace(&directory, &zip));
     verify(&scene, &["--mirror", "mirror"]).expect_code(0);
-    let outcome = scene.cx.run(["verify", "--json", "--platform", LINUX]);
-    assert_eq!(problems(&outcome), ["incomparable 1.0.0 linux_amd64"], "{outcome}");
+    let outcome = scene.cx.run(["verify", "--platform", LINUX]).expect_code(0);
+    assert!(outcome.stderr.contains("only has a hash of the archive"), "{outcome}");
+    verify(&scene, &["--registry"]).expect_code(0);
 }
 
 #[test]
@@ -202,18 +203,6 @@ fn publish(scene: &mut Scene, net: ProviderSpec) {
 }
 
 #[test]
-fn registry_is_asked_for_metadata_alone() {
-    let scene = locked_and_mirrored(net());
-    scene.registry.clear_requests();
-    shows(
-        &verify(&scene, &["--registry", "--platform", "darwin_arm64"]),
-        "code: 0\n--- stdout\nverified 2 packages, no problems\n--- stderr\n",
-    );
-    let lines = scene.registry.request_lines();
-    assert!(!lines.iter().any(|line| line.contains(".zip")), "{lines:?}");
-}
-
-#[test]
 fn what_a_registry_no_longer_publishes_is_found() {
     let cases: [(ProviderSpec, &[&str], i32); 5] = [
         (net().payload_size(77), &["unpublished-hash 1.0.0 -"], 10),
@@ -221,7 +210,7 @@ fn what_a_registry_no_longer_publishes_is_found() {
         (net().platforms(["darwin_arm64"]), &["not-published 1.0.0 linux_amd64"], 12),
         (
             net().archive(LINUX, archive::zip(&archive::release("net", "1.0.0", "5", 77))),
-            &["unpublished-hash 1.0.0 linux_amd64"],
+            &["unpublished-hash 1.0.0 -"],
             10,
         ),
         (net().signing(crate::support::Signing::Garbage), &["bad-signature 1.0.0 linux_amd64"], 10),
@@ -313,8 +302,15 @@ fn hash_that_nobody_published_is_found() {
         (vec!["unpublished-hash 1.0.0 -".to_owned()], 10)
     );
     edit_lock(&scene, |text| without_lines(&text, |line| line.contains("zh:")));
-    let outcome = verify(&scene, &["--json", "--registry"]);
-    assert_eq!(problems(&outcome), ["incomparable 1.0.0 linux_amd64"]);
+    verify(&scene, &["--registry"]).expect_code(0);
+}
+
+#[test]
+fn hashes_that_no_tool_would_write_are_found() {
+    let scene = locked_and_mirrored(net());
+    edit_lock(&scene, |text| text.replacen("  ]", "    \"h1:short\",\n  ]", 1));
+    let outcome = verify(&scene, &["--json", "--registry"]).expect_code(10);
+    assert_eq!(problems(&outcome), ["unpublished-hash 1.0.0 -", "hand-edited 1.0.0 -"]);
 }
 
 #[test]

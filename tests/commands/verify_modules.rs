@@ -156,15 +156,15 @@ const DAMAGES: [Damage; 15] = [
         Nothing,
     ),
     (
-        "call that is not locked",
+        "call that is not locked, which `install` accepts",
         |scene| {
             let text = scene.cx.read("main.tf") + &far().replace("\"far\"", "\"more\"");
             scene.cx.write("main.tf", text);
             scene.install(["--modules-only"]).expect_code(0);
         },
-        &["unlocked more"],
-        11,
-        All,
+        &[],
+        0,
+        Nothing,
     ),
     (
         "record that no call uses, which the tools leave lying",
@@ -309,5 +309,6 @@ fn root_modules_without_providers_and_trees_are_verified() {
     );
     fs::remove_file(scene.cx.work().join("a").join(LOCK)).unwrap();
     fs::remove_file(scene.cx.work().join("a/.terraform.lock.hcl")).unwrap_or_default();
-    verify(&scene, &["--chdir", "a"]).expect_code(1);
+    let outcome = verify(&scene, &["--chdir", "a"]).expect_code(0);
+    assert!(outcome.stderr.contains("skipped modules"), "{outcome}");
 }

@@ -9,7 +9,6 @@ use url::Url;
 
 use super::page::escape;
 use crate::config::{Environment, home_dir};
-use crate::disk::refuse_foreign_way;
 
 /// The argument for the browser. Dropping it deletes the file, which the browser has read by then.
 #[derive(Debug)]
@@ -51,7 +50,7 @@ fn readable_dir(environment: &Environment) -> PathBuf {
         return std::env::temp_dir();
     };
     let downloads = home.join("Downloads");
-    if downloads.is_dir() && refuse_foreign_way(&downloads).is_ok() { downloads } else { home }
+    if downloads.is_dir() { downloads } else { home }
 }
 
 #[cfg(all(test, unix))]

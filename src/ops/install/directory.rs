@@ -109,7 +109,7 @@ async fn is_proved(installer: &Installer<'_>, id: &PackageId) -> Result<bool, Pa
     };
     let dir = installer.store.dir(id);
     let h1 = on_blocking_pool(move || {
-        // A link points to files that others can change.
+        // A mirror must not depend on the target of a link.
         let is_own = dir.is_there().unwrap_or(false);
         is_own.then(|| cache.h1_of_installed(&dir)).flatten()
     });

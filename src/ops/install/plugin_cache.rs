@@ -10,7 +10,7 @@ use crate::ops::packages::cached::warn;
 use crate::ops::packages::prior::Prior;
 use crate::ops::{Fetcher, PackageFailure};
 use crate::store::{
-    EntryLock, InstallStore, InstalledPackage, KnownFiles, PackageCache, PluginCache, StoreError,
+    EntryLock, InstallStore, InstalledPackage, PackageCache, PluginCache, StoreError,
     UnlockedEntries,
 };
 
@@ -135,20 +135,8 @@ impl Wanted {
             return Ok(None);
         };
         let (will_do, verdict) = match self {
-            Self::OneOf(locked) => {
-                let known = packages.map(|it| it.compare(id, &h1, locked));
-                let is_trusted = match known {
-                    Some(KnownFiles::Same) => true,
-                    Some(KnownFiles::Other | KnownFiles::Unsigned) => false,
-                    Some(KnownFiles::Unknown) | None => !cache.needs_voucher(),
-                };
-                (locked.contains(&h1) && is_trusted, None)
-            }
-            // Only its name says which package it is.
-            Self::Any => {
-                let is_own = cache.has_plugin(id) && cache.is_named_by_user(id);
-                (is_own, Some(Verdict::Unauthenticated))
-            }
+            Self::OneOf(locked) => (locked.contains(&h1), None),
+            Self::Any => (cache.has_plugin(id), Some(Verdict::Unauthenticated)),
         };
         if !will_do {
             return Ok(None);

@@ -22,7 +22,7 @@ use crate::ops::{
     Action, Effect, Fetcher, InstallTreeRequest, Kinds, LockMode, LockedVersions, OpError,
     PackageFailure, PackageOutcome, Reporter, RootRequirements, SourcedRoot, Summary,
 };
-use crate::store::{InstallStore, KnownFiles, PackageCache, PluginCache, Siblings};
+use crate::store::{InstallStore, PackageCache, Siblings};
 
 /// The verb for error messages.
 pub(in crate::ops) const VERB: &str = "install";
@@ -86,50 +86,38 @@ impl<'a> Site<'a> {
         fetcher: &Fetcher<'_>,
     ) -> Result<Option<Done>, PackageFailure> {
         if let Some(lock) = self.kept_lock(id, fetcher.cache).await {
+            self.make_executable(id).await?;
             let outcome = PackageOutcome::done(id.clone(), Action::Kept, None, None);
             return Ok(Some((outcome, lock)));
         }
         let (cache, prior) = (self.account.root.plugin_cache, self.prior(id));
-        let linked = link_usable(cache, &self.store, id, prior, fetcher).await?;
-        Ok(linked.map(|linked| {
-            let hashes = hashes_after_link(self.account.prior_hashes(id), linked.h1);
-            let outcome = PackageOutcome::done(id.clone(), Action::Installed, linked.verdict, None);
-            (outcome, self.account.lock(id, hashes))
-        }))
+        let Some(linked) = link_usable(cache, &self.store, id, prior, fetcher).await? else {
+            return Ok(None);
+        };
+        self.make_executable(id).await?;
+        let hashes = hashes_after_link(self.account.prior_hashes(id), linked.h1);
+        let outcome = PackageOutcome::done(id.clone(), Action::Installed, linked.verdict, None);
+        Ok(Some((outcome, self.account.lock(id, hashes))))
     }
 
-    /// The lock of a package whose files are installed.
+    /// The lock of a package, if it has the hash of the installed files.
     async fn kept_lock(
         &self,
         id: &PackageId,
         cache: Option<&PackageCache>,
     ) -> Option<Arc<ProviderLock>> {
         let prior = self.account.prior_lock(id)?;
-        let (store, wanted, cache) = (self.store.clone(), id.clone(), cache.cloned());
-        let plugins = self.account.root.plugin_cache.cloned();
-        let locked = prior.hashes.clone();
-        let hash = on_blocking_pool(move || {
-            let plugins = plugins.filter(|it| it.is_linked_from(&wanted, &store));
-            let is_of_user = plugins.as_ref().is_some_and(|it| !it.needs_voucher());
-            let hash = match plugins {
-                Some(plugins) => plugins.hash(&wanted, cache.as_ref()),
-                // Other links may lead elsewhere when the tools run.
-                None if store.has_links(&wanted) => None,
-                // An unreadable or broken directory is installed again, as if it were missing.
-                None => store.hash(&wanted, cache.as_ref()).unwrap_or(None),
-            }?;
-            let known = cache.map_or(KnownFiles::Unknown, |it| it.compare(&wanted, &hash, &locked));
-            let is_proved = match known {
-                KnownFiles::Same => true,
-                KnownFiles::Other | KnownFiles::Unsigned => false,
-                // The files and their hash in the lock file may both come from the repository, so
-                // the archive decides.
-                KnownFiles::Unknown => is_of_user,
-            };
-            is_proved.then_some(hash)
-        })
-        .await?;
+        let (store, id, cache) = (self.store.clone(), id.clone(), cache.cloned());
+        // An unreadable or broken directory is installed again, as if it were missing.
+        let hash =
+            on_blocking_pool(move || store.hash(&id, cache.as_ref()).unwrap_or(None)).await?;
         prior.hashes.contains(&hash).then(|| prior.clone())
+    }
+
+    /// Files that did not come from an archive may lack the executable bit.
+    async fn make_executable(&self, id: &PackageId) -> Result<(), PackageFailure> {
+        let (store, id) = (self.store.clone(), id.clone());
+        Ok(on_blocking_pool(move || store.make_executable(&id)).await?)
     }
 
     /// Collects what is needed to install a package.
@@ -152,6 +140,7 @@ impl<'a> Site<'a> {
         let id = order.id.clone();
         let installer = self.installer(fetcher);
         let placed = installer.install(order, self.prior(&id), slot).await?;
+        self.make_executable(&id).await?;
         Ok(self.done(id, placed))
     }
 
@@ -232,15 +221,14 @@ impl<'a> Site<'a> {
     }
 }
 
-/// A state or module that was not read can require any locked provider, and the tools would take its
-/// files from the checkout. So those that may be there are checked like required ones.
+/// A state or module that was not read can require any locked provider. So those that may be
+/// installed are checked like required ones.
 fn require_leftovers(account: &mut RootAccount<'_>, store: &InstallStore) {
     if account.required.is_complete || account.terms.kinds == Kinds::Modules {
         return;
     }
-    let has_cache = account.root.plugin_cache.is_some_and(PluginCache::needs_voucher);
     for (addr, lock) in &account.old.providers {
-        if has_cache || store.may_hold(addr) {
+        if store.may_hold(addr) {
             let required = account.required.requirements.entry(addr.clone());
             required.or_insert_with(|| lock.constraints.clone());
         }

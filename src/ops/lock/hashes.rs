@@ -37,6 +37,13 @@ pub(in crate::ops) struct HashedPackage {
     pub(in crate::ops) published: Published,
 }
 
+impl HashedPackage {
+    /// The hashes of its archive and of its directory.
+    pub(in crate::ops) fn hashes(&self) -> impl Iterator<Item = &PackageHash> {
+        self.archive.iter().chain([&self.h1])
+    }
+}
+
 /// What is known about a package before it is downloaded.
 pub(in crate::ops) enum LookedUp {
     /// Everything that a lock file needs.
@@ -53,8 +60,8 @@ impl Hasher<'_> {
         id: &PackageId,
         locked: &[PackageHash],
     ) -> Result<LookedUp, PackageFailure> {
-        if let Some(obtained) = self.obtainer.recalled(id, Prior::Locked(locked)).await? {
-            return Ok(LookedUp::Known(self.of_archive(obtained).await?));
+        if let Some(hashed) = self.cached(id, locked).await? {
+            return Ok(LookedUp::Known(hashed));
         }
         let meta = self.obtainer.source.package_meta(id).await?;
         match self.vouched(tool, &meta)? {
@@ -63,10 +70,32 @@ impl Hasher<'_> {
         }
     }
 
-    /// Hashes a package from the cache, or downloads it.
+    /// The hashes of the cached package that a `locked` hash matches. Makes no requests.
+    pub(in crate::ops) async fn cached(
+        &self,
+        id: &PackageId,
+        locked: &[PackageHash],
+    ) -> Result<Option<HashedPackage>, PackageFailure> {
+        match self.obtainer.recalled(id, Prior::Locked(locked)).await? {
+            Some(obtained) => self.of_archive(obtained).await.map(Some),
+            None => Ok(None),
+        }
+    }
+
+    /// Like [`Self::hash_of_any_age`], but an archive must have the minimum age.
     pub(in crate::ops) async fn hash(
         &self,
         meta: PackageMeta,
+        slot: &Slot,
+    ) -> Result<HashedPackage, PackageFailure> {
+        let hashed = self.hash_of_any_age(&meta, slot).await?;
+        if hashed.archive.is_empty() { Ok(hashed) } else { self.if_old_enough(&meta, hashed) }
+    }
+
+    /// Hashes a package from the cache, or downloads it.
+    pub(in crate::ops) async fn hash_of_any_age(
+        &self,
+        meta: &PackageMeta,
         slot: &Slot,
     ) -> Result<HashedPackage, PackageFailure> {
         if let PackageLocation::Directory(dir) = &meta.location {
@@ -80,15 +109,13 @@ impl Hasher<'_> {
                 published: meta.published(),
             });
         }
-        // For packages that no cache stores. The directory is private, because others may write to
-        // temporary directories.
+        // For packages that no cache stores. They may be private.
         let scratch = {
             let temporary = RootedPath::new(self.temporary);
             on_blocking_pool(move || TempDir::create_private_in(&temporary)).await?
         };
         let target = scratch.path().join(meta.id.platform.to_string());
-        let hashed = self.of_archive(self.obtainer.obtain(&meta, &target, slot).await?).await?;
-        self.if_old_enough(&meta, hashed)
+        self.of_archive(self.obtainer.obtain(meta, &target, slot).await?).await
     }
 
     fn if_old_enough(
@@ -96,7 +123,7 @@ impl Hasher<'_> {
         meta: &PackageMeta,
         hashed: HashedPackage,
     ) -> Result<HashedPackage, PackageFailure> {
-        let contents = [&hashed.archive[..], std::slice::from_ref(&hashed.h1)].concat();
+        let contents: Vec<_> = hashed.hashes().cloned().collect();
         self.obtainer.source.policy().check_package(meta, &contents)?;
         Ok(hashed)
     }

@@ -4,8 +4,8 @@
 //! The lock entry of a call stays as long as it matches the call; `--upgrade` resolves it again.
 //! The files of a package have to be read in any case, because they may call further modules and
 //! require providers. So each package is put into a temporary directory, from the cache or by
-//! fetching it, and compared with its entry. Installed modules are not used, because the lock and
-//! the installed files may both come from the author of the repository.
+//! fetching it, and compared with its entry. Installed modules are not used, because they do not
+//! say which commit or archive they come from.
 //!
 //! Each package is fetched once for all root modules. If a module cannot be fetched, the module
 //! lock does not change, but the providers of the other modules are still locked. If a source
@@ -47,6 +47,10 @@ pub(in crate::ops) struct ModuleLocker<'l> {
     /// For each tool's origins.
     packages: Vec<ModulePackages<'l>>,
     scratch: Scratch,
+    /// The verb for error messages.
+    verb: &'static str,
+    /// Whether a lock entry fails if its package is not available under `--offline`.
+    is_strict: bool,
     reporter: &'l dyn Reporter,
 }
 
@@ -89,8 +93,15 @@ impl<'l> ModuleLocker<'l> {
             jobs: request.jobs,
             packages,
             scratch: Scratch::new(&request.temporary),
+            verb: VERB,
+            is_strict: false,
             reporter: fetcher.reporter,
         }
+    }
+
+    /// The same locker for a command that has to compare every lock entry with its package.
+    pub(in crate::ops) fn strict(self, verb: &'static str) -> Self {
+        Self { verb, is_strict: true, ..self }
     }
 
     /// Locks the modules of `root`; `None` if only providers are locked.
@@ -213,7 +224,7 @@ impl Follower for Site<'_, '_> {
                 self.enter_lock(call, locked);
             }
             // Without network, a lock entry stays even though its package cannot be checked.
-            (Err(error), Some(_)) if error.is_offline() => {
+            (Err(error), Some(_)) if error.is_offline() && !self.locker.is_strict => {
                 self.give_up(&call);
                 self.warn_of_unread(&call);
                 self.keep(&call.key);
@@ -221,7 +232,7 @@ impl Follower for Site<'_, '_> {
             (Err(error), _) => {
                 self.give_up(&call);
                 let outcome = ModuleOutcome::of_call(&call, None, Action::Failed);
-                let error = error.of_call(VERB, &call, self.packages.origins());
+                let error = error.of_call(self.locker.verb, &call, self.packages.origins());
                 self.tree.outcomes.push(outcome.failed(error));
             }
         }

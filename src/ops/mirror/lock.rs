@@ -45,7 +45,7 @@ pub(in crate::ops) async fn lock_file(
     on_blocking_pool(move || disk::create_dir_all(&parent)).await?;
     let ask = || {
         let path = path.to_owned();
-        move || Ok(FileLock::try_exclusive_among_users(&path)?)
+        move || Ok(FileLock::try_exclusive(&path)?)
     };
     wait_for(ask, root, reporter).await
 }

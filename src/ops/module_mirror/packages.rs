@@ -15,12 +15,11 @@ use crate::disk::{self, DiskError, FileLock, LocalCopy, RootedPath, TempFile};
 use crate::document::{KeptFile, ModuleEvidence, PackageIdentity};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::lock::{lock_file, lock_mirror};
-use crate::ops::modules::disk_budget::DiskBudget;
 use crate::ops::modules::packages::PackageOrigin;
 use crate::ops::modules::scratch::Scratch;
 use crate::ops::{Action, Effect, ModuleInstallError, ModuleOrigins, Reporter};
 use crate::package::{
-    ModuleArchiveError, ModuleFormat, ModuleLimits, pack_module, package_size, unpack_module,
+    ModuleArchiveError, ModuleFormat, ModuleLimits, check_size, pack_module, unpack_module,
 };
 use crate::source::{GotModule, ModuleFetchError, ServedRepository, Subdir, find_subdir};
 use crate::store::{
@@ -46,8 +45,6 @@ pub(super) struct Packages<'p> {
     /// Only one task at a time writes repositories.
     repositories: Mutex<()>,
     pub(super) scratch: Scratch,
-    /// For everything in `scratch`.
-    budget: DiskBudget,
 }
 
 /// A package in the mirror.
@@ -108,7 +105,6 @@ impl<'p> Packages<'p> {
             places: StdMutex::default(),
             repositories: Mutex::default(),
             scratch: Scratch::new(&temporary),
-            budget: DiskBudget::default(),
         }
     }
 
@@ -199,14 +195,6 @@ impl<'p> Packages<'p> {
     pub(super) async fn has_repository(&self, place: &PackagePlace) -> bool {
         let dir = self.store.repository(place);
         self.in_store(move |store| store.has_files_in(&dir)).await
-    }
-
-    /// Counts the files of a package in the temporary directory.
-    pub(super) async fn charge(&self, dir: &RootedPath) -> Result<(), ModuleMirrorError> {
-        let dir = dir.clone();
-        let size = on_blocking_pool(move || package_size(&dir)).await;
-        let size = size.map_err(ModuleInstallError::from)?;
-        Ok(self.budget.take(size).map_err(ModuleInstallError::from)?)
     }
 
     /// Whether the origin is asked even about packages that are in the mirror (`--check`), because
@@ -360,7 +348,7 @@ impl<'p> Packages<'p> {
         let target = dir.clone();
         let unpack = move || unpack_module(&archive, ModuleFormat::Zip, &target, limits);
         on_blocking_pool(unpack).await.map_err(unusable)?;
-        self.charge(&dir).await?;
+        refuse_too_large(&dir).await?;
         Ok(Obtained {
             dir: dir.into(),
             prefix: flat_directory(&evidence).ok_or(StoreError::ModuleLocation)?,
@@ -422,7 +410,7 @@ impl<'p> Packages<'p> {
         let GotModule::Files(identity) = self.origins.fetch(origin, &dir).await? else {
             return Err(ModuleFetchError::DiskOfOthers.into());
         };
-        self.charge(&dir).await?;
+        refuse_too_large(&dir).await?;
         let mut evidence = ModuleEvidence::of(origin.redacted());
         evidence.identity = Some(identity.clone());
         Ok((dir.into(), identity, evidence))
@@ -496,4 +484,11 @@ pub(super) fn kept_file(path: &Path) -> Result<KeptFile, StoreError> {
 
 fn unusable(error: ModuleArchiveError) -> ModuleMirrorError {
     ModuleFetchError::from(error).into()
+}
+
+/// Fails if the files of a package in the temporary directory exceed the limits.
+pub(super) async fn refuse_too_large(dir: &RootedPath) -> Result<(), ModuleMirrorError> {
+    let dir = dir.clone();
+    let checked = on_blocking_pool(move || check_size(&dir)).await;
+    Ok(checked.map_err(ModuleInstallError::from)?)
 }

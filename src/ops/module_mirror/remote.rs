@@ -9,7 +9,9 @@ use url::Url;
 
 use super::ModuleMirrorError;
 use super::expected::Expected;
-use super::packages::{Obtained, ObtainedOrigin, Packages, expect_same, kept_file};
+use super::packages::{
+    Obtained, ObtainedOrigin, Packages, expect_same, kept_file, refuse_too_large,
+};
 use crate::address::{PackageDir, PackagePlace, RemoteModule, encode_pairs, query_pairs};
 use crate::disk::RootedPath;
 use crate::document::{ModuleEvidence, PackageIdentity};
@@ -248,7 +250,7 @@ impl Packages<'_> {
     ) -> Result<(), ModuleMirrorError> {
         let (getter, module, to) = (self.origins.getter.clone(), module.clone(), dir.to_owned());
         on_blocking_pool(move || getter.unpack(&module, &archive, &to)).await?;
-        self.charge(dir).await
+        refuse_too_large(dir).await
     }
 
     /// Adds a repository to the mirror, and its submodules, because the tools fetch them with every
@@ -277,7 +279,7 @@ impl Packages<'_> {
             commit_of_whole.get_or_insert(commit);
             self.note_repository(&place, &source, label).await?;
         }
-        self.charge(&dir).await?;
+        refuse_too_large(&dir).await?;
         let identity = commit_of_whole.map(PackageIdentity::Commit);
         if let Some(identity) = &identity {
             expected.check(&dir, identity).await?;

@@ -90,11 +90,10 @@ impl ModuleBinding {
         })
     }
 
-    /// The lock entry that the call's package has to match. There is none with `--upgrade`, which
-    /// selects again.
+    /// The lock entry that the call's package has to match. It also holds with `--upgrade` (promise 4),
+    /// because only `lock` writes the module lock.
     pub(in crate::ops) fn locked(&self, call: &OpenCall) -> Option<&LockedModule> {
         let lock = self.lock.as_ref()?;
-        let lock = (self.mode != LockMode::Upgrade).then_some(lock)?;
         locked_for(lock, call).filter(|locked| tells_package(locked, &call.source))
     }
 
@@ -136,7 +135,7 @@ impl ModuleBinding {
         match self.mode {
             LockMode::Locked => {}
             LockMode::Upgrade => reporter.note(&format!(
-                "note: `{MODULE_LOCK_NAME}` is unchanged; run `provender lock --upgrade` to lock the newest modules"
+                "note: the modules in `{MODULE_LOCK_NAME}` keep their versions; run `provender lock --upgrade` to upgrade them"
             )),
             LockMode::Keep if self.unlocked.is_empty() => {}
             LockMode::Keep => reporter.note(&format!(

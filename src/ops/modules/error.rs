@@ -8,7 +8,6 @@ use crate::disk::DiskError;
 use crate::document::{LockedModule, MODULE_LOCK_NAME, RefusedRelease};
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::ops::error::without_date;
-use crate::ops::modules::disk_budget::DiskBudgetSpent;
 use crate::ops::{ModuleMismatch, ModuleOrigins, OpError, OtherDirectory};
 use crate::package::{DirectoryHashError, ModuleFilesError};
 use crate::registry::ModuleRegistryError;
@@ -41,8 +40,6 @@ pub enum ModuleInstallError {
     Disk(#[from] DiskError),
     #[error(transparent)]
     Files(#[from] ModuleFilesError),
-    #[error(transparent)]
-    DiskBudget(#[from] DiskBudgetSpent),
     #[error(transparent)]
     LockMismatch(Box<ModuleMismatch>),
     #[error(transparent)]
@@ -91,7 +88,7 @@ impl ModuleInstallError {
     pub(in crate::ops) fn is_about_package(&self) -> bool {
         match self {
             Self::Fetch(source) => !(self.is_offline() || source.is_about_subdir()),
-            Self::Registry(_) | Self::Disk(_) | Self::Files(_) | Self::DiskBudget(_) => true,
+            Self::Registry(_) | Self::Disk(_) | Self::Files(_) => true,
             Self::NoMatchingVersion { .. }
             | Self::ReleaseDate { .. }
             | Self::Refused(_)
@@ -115,8 +112,6 @@ impl Failure for ModuleInstallError {
             Self::Fetch(source) => source.advice(),
             Self::Disk(source) => source.advice(),
             Self::Files(source) => source.advice(),
-            Self::DiskBudget(_) => ExitCode::Verification
-                .hint("find out which module is so large; if all are needed, name fewer root modules at once"),
             Self::LockMismatch(mismatch) => ExitCode::Verification.hint(mismatch_hint(mismatch)),
             Self::OtherDirectory(_) => ExitCode::Verification.hint(CHANGED),
             Self::NotLocked { .. } => {

@@ -3,7 +3,6 @@
 
 pub(super) mod binding;
 pub(super) mod cache;
-pub(super) mod disk_budget;
 pub(super) mod error;
 pub(super) mod follow;
 pub(super) mod install;

@@ -7,18 +7,17 @@ use std::sync::{Arc, Mutex as StdMutex, PoisonError};
 use tokio::sync::Mutex;
 
 use crate::address::{ModuleAddr, PackageDir};
-use crate::disk::{self, Placement, RootedPath, TempDir};
+use crate::disk::{self, RootedPath, TempDir};
 use crate::document::{LockedModule, PackageIdentity};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::modules::cache::CachedModules;
-use crate::ops::modules::disk_budget::DiskBudget;
 use crate::ops::modules::follow::Resolved;
 use crate::ops::modules::mismatch::{Received, check_directory, check_package};
 use crate::ops::modules::origins::ModulePackage;
 use crate::ops::modules::put::{copy, put};
 use crate::ops::modules::releases::{OfflineVersions, cached_release, note_release};
 use crate::ops::{ModuleInstallError, ModuleOrigins, Reporter};
-use crate::package::{ModuleLimits, PlacedSize, package_size, placeable_size};
+use crate::package::check_placeable;
 use crate::registry::{DirectArchive, NamedModule};
 use crate::source::{GotModule, Subdir};
 use crate::store::{ModuleKey, ModuleReleases, PackageCache};
@@ -52,7 +51,6 @@ impl PackageOrigin {
 struct Use {
     dir: RootedPath,
     received: Received,
-    size: PlacedSize,
     /// Whether the source points to this package now, as far as it was asked.
     is_current: bool,
 }
@@ -77,7 +75,6 @@ pub(in crate::ops) struct ModulePackages<'g> {
     cached: CachedModules<'g>,
     /// The first use in each modules directory, by name.
     uses: StdMutex<BTreeMap<String, Uses>>,
-    budget: DiskBudget,
 }
 
 impl<'g> ModulePackages<'g> {
@@ -91,7 +88,6 @@ impl<'g> ModulePackages<'g> {
             releases: cache.map(PackageCache::module_releases),
             cached: CachedModules::new(cache, reporter),
             uses: StdMutex::default(),
-            budget: DiskBudget::default(),
         }
     }
 
@@ -119,9 +115,7 @@ impl<'g> ModulePackages<'g> {
         let found = self.find(resolved, &origin, &uses, target, locked).await?;
         if found.dir != *target {
             check_package(&found.received, locked).await?;
-            let way = copy(found.dir.clone().into(), target.to_owned()).await?;
-            let size = found.size;
-            self.budget.take(if way == Placement::Copy { size.whole } else { size.shared })?;
+            copy(found.dir.clone().into(), target.to_owned()).await?;
             note_use(&mut *uses.lock().await, Use { dir: target.to_owned(), ..found });
         }
         let package = target.to_owned();
@@ -197,7 +191,6 @@ impl<'g> ModulePackages<'g> {
         compared: Option<&LockedModule>,
     ) -> Result<Use, ModuleInstallError> {
         let mut uses = uses.lock().await;
-        self.budget.take(0)?;
         let expected = resolved.wanted.locked_package().map(|locked| &locked.identity);
         if let Some(earlier) = earlier_use(&uses, target, expected) {
             return Ok(earlier);
@@ -215,10 +208,11 @@ impl<'g> ModulePackages<'g> {
             (None, None) => self.current(resolved, origin, &content).await?,
         };
         let received = Received::new(got.identity(), target.into());
-        let size = size_of(&got, content).await?;
-        self.budget.take(size.whole + linked_size(&got).await)?;
+        if matches!(got, GotModule::Files(_)) {
+            on_blocking_pool(move || check_placeable(&content)).await?;
+        }
         put(got, staged, target, compared).await?;
-        let placed = Use { dir: target.to_owned(), received, size, is_current };
+        let placed = Use { dir: target.to_owned(), received, is_current };
         note_use(&mut uses, placed.clone());
         Ok(placed)
     }
@@ -279,21 +273,6 @@ impl<'g> ModulePackages<'g> {
         }
         Ok(Some(received.identity))
     }
-}
-
-/// The disk space that a package takes. A link to a local directory takes none.
-async fn size_of(got: &GotModule, content: RootedPath) -> Result<PlacedSize, ModuleInstallError> {
-    match got {
-        GotModule::Files(_) => Ok(on_blocking_pool(move || placeable_size(&content)).await?),
-        GotModule::Link(_) => Ok(PlacedSize::default()),
-    }
-}
-
-/// The size of a local directory. It takes no space, but is hashed again for each spelling of its address.
-async fn linked_size(got: &GotModule) -> u64 {
-    let GotModule::Link(dir) = got else { return 0 };
-    let dir = dir.clone();
-    on_blocking_pool(move || package_size(&dir)).await.unwrap_or(ModuleLimits::default().bytes)
 }
 
 /// An earlier use of the `expected` package, or else of the one that the source points to now.

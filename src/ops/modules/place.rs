@@ -46,8 +46,8 @@ impl ModulesPlace {
     /// Waits until no other process of this user installs modules for this root module, because one
     /// process would copy files that the other replaces. Then removes leftovers of killed runs.
     ///
-    /// Processes of different users do not wait for each other, since everybody who can read a lock
-    /// file could hold the lock forever. Each package and the manifest are still replaced
+    /// Processes of different users do not wait for each other, since the lock files are in each
+    /// user's data directory. Each package and the manifest are still replaced
     /// atomically, and the last writer wins.
     pub(in crate::ops) async fn lock(&self, reporter: &dyn Reporter) -> Option<FileLock> {
         let locked = self.wait(reporter).await;

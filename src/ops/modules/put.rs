@@ -43,10 +43,10 @@ pub(in crate::ops) async fn put(
 pub(in crate::ops) async fn copy(
     from: PathBuf,
     target: RootedPath,
-) -> Result<Placement, ModuleInstallError> {
+) -> Result<(), ModuleInstallError> {
     let copied = on_blocking_pool(move || {
         if let Ok(linked) = from.read_link() {
-            return disk::link_dir(&linked, &target).map(|()| Placement::HardLink);
+            return disk::link_dir(&linked, &target);
         }
         let staged = TempDir::create_beside(&target)?;
         let content = staged.path().join("package");
@@ -60,7 +60,7 @@ pub(in crate::ops) async fn copy(
         log::debug!("placed `{}` by {way}", target.display());
         // Not synced here: the module manifest is written to the same directory later, which syncs
         // both.
-        disk::move_dir(&content, &target).map(|()| way)
+        disk::move_dir(&content, &target)
     });
     Ok(copied.await?)
 }

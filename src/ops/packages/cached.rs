@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use crate::disk::when_downloaded;
+use crate::disk::when_free;
 use crate::document::PackageId;
 use crate::failure::with_causes;
 use crate::hash::Sha256Digest;
@@ -11,7 +11,7 @@ use crate::ops::Reporter;
 use crate::store::{CacheEntry, PackageCache, StoreError};
 
 /// Locks the entry of `digest`, the archive of package `id`, and waits while another process fills
-/// it. Returns `None` if the cache cannot be used, or if that process is too slow.
+/// it. Returns `None` if the cache cannot be used.
 pub(in crate::ops) async fn locked_entry(
     cache: &PackageCache,
     digest: Sha256Digest,
@@ -23,19 +23,21 @@ pub(in crate::ops) async fn locked_entry(
         move || cache.try_entry(digest)
     };
     let tell = || reporter.note(&format!("waiting for another process that is downloading {id}"));
-    let part = cache.partial(digest);
-    let entry = when_downloaded(&part, look, tell).await;
-    Ok(usable(entry, reporter)?.flatten().map(Arc::new))
+    Ok(usable(when_free(look, tell).await, reporter)?.map(Arc::new))
 }
 
 /// The result of work in the cache. If the cache's disk fails, this prints a warning and returns
-/// `None`, and the package is obtained without the cache.
+/// `None`, and the package is obtained without the cache. A read-only cache needs no warning.
 pub(in crate::ops) fn usable<T>(
     result: Result<T, StoreError>,
     reporter: &dyn Reporter,
 ) -> Result<Option<T>, StoreError> {
     match result {
         Ok(value) => Ok(Some(value)),
+        Err(StoreError::Disk(error)) if error.is_forbidden() => {
+            log::info!("going on without the package cache: {}", with_causes(&error));
+            Ok(None)
+        }
         Err(error) if error.is_about_disk() => {
             warn("package cache", &error, reporter);
             Ok(None)

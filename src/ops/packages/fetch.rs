@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use futures_util::future::BoxFuture;
 
 use crate::address::ProviderAddr;
-use crate::disk::{DiskError, RootedPath, TempFile, TreeFile, partial_name, when_downloaded};
+use crate::disk::{DiskError, RootedPath, TempFile, TreeFile, when_free};
 use crate::document::{PackageId, Published, Verdict};
 use crate::failure::with_causes;
 use crate::http::{Client, DownloadRequest, Origin, Progress, Purpose, RetryPolicy, SpecifiedBy};
@@ -321,8 +321,7 @@ pub(in crate::ops) fn new_file(
     }
 }
 
-/// Like [`new_file`], but waits while another process downloads the same package to the same place, if
-/// that is fast enough.
+/// Like [`new_file`], but waits while another process downloads the same package to the same place.
 pub(in crate::ops) async fn new_file_alone(
     meta: &PackageMeta,
     target: &RootedPath,
@@ -337,11 +336,7 @@ pub(in crate::ops) async fn new_file_alone(
     };
     let text = format!("waiting for another process that is downloading {}", meta.id);
     let tell = || reporter.note(&text);
-    let part = target.with_file_name(partial_name(digest));
-    match when_downloaded(&part, look, tell).await? {
-        Some(file) => Ok(file),
-        None => TempFile::create_beside(target),
-    }
+    when_free(look, tell).await
 }
 
 /// Copies an archive from a mirror, and hashes the copy.

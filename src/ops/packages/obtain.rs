@@ -148,7 +148,7 @@ impl Obtainer<'_> {
         }
     }
 
-    /// Obtains a package if others can write to the cache: cached files are copied out and hashed
+    /// Obtains a package if the cache is shared: cached files are copied out and hashed
     /// before use, and the cache gets a copy of what it lacks.
     async fn obtain_apart(
         &self,

@@ -115,7 +115,7 @@ impl FindingKind {
             Self::WrongIndex => Kind::new("wrong-index", ExitCode::Verification, "an index, or another document for clients, is missing or is not what the verified packages need").mended(),
             Self::NotPublished => Kind::new("not-published", ExitCode::NotFound, "the registry does not have the version, or not for the platform").hint("run `provender versions ADDRESS` to list the available versions; a mirror may still have this one"),
             Self::Missing => Kind::new("missing", ExitCode::Difference, "a file, package or module is missing").against_proof().mended(),
-            Self::Unlocked => Kind::new("unlocked", ExitCode::Difference, "a package or module is not in the lock file").hint("lock it with `provender install`, or delete it"),
+            Self::Unlocked => Kind::new("unlocked", ExitCode::Difference, "a package or module is not in the lock file").hint("lock it with `provender lock`"),
             Self::Incomparable => Kind::new("incomparable", ExitCode::Difference, "the locked hashes cannot be compared with the package, e.g. `zh` hashes or the `h1` hash of an archive with a directory").hint("run `provender lock` to add the `h1` and `zh` hashes of the package that the registry publishes"),
             Self::NotExecutable => Kind::new("not-executable", ExitCode::Difference, "the plugin of an installed package is not executable").mended().hint("run with `--fix` to make the plugin executable again"),
             Self::StaleIndex => Kind::new("stale-index", ExitCode::Difference, "an index does not list an existing package, or lists a missing version").mended(),

@@ -1,6 +1,10 @@
 //! `verify` for root modules: compares the lock file with the packages that are unpacked in
 //! `.terraform/providers`. For modules, see `modules`.
 //!
+//! It passes after a successful `install`, so it asks for no more than `install` does. It believes
+//! the lock file, and ignores what the tools never run: other versions and platforms, providers that
+//! are not locked and not required, and providers under development.
+//!
 //! A directory only has an `h1` hash (facts/providers 3.12, 4.2), so all files are read. If several
 //! root modules have the very same files, through links or hard links, they are read once.
 
@@ -10,97 +14,87 @@ use std::path::{Path, PathBuf};
 use futures_util::StreamExt;
 use futures_util::stream;
 
-use crate::address::Platform;
-use crate::config::RootModule;
+use crate::address::{Platform, ProviderAddr};
 use crate::disk::{self, FileStamp, RootedPath};
 use crate::document::{MODULE_LOCK_NAME, PackageId, ProviderLock};
 use crate::failure::{ExitCode, Failure, with_causes};
 use crate::hash::{HashScheme, PackageHash};
 use crate::ops::blocking::on_blocking_pool;
+use crate::ops::lock::hashes::{HashedPackage, Hasher};
+use crate::ops::packages::ahead::Contents;
+use crate::ops::packages::obtain::Obtainer;
+use crate::ops::packages::pipeline::{Prepared, Slot, heaviest_first};
 use crate::ops::results::verification::{Known, LookedAt};
 use crate::ops::verify::lock_file::{LockUnderTest, comparable, listed};
 use crate::ops::verify::modules::verify_modules;
+use crate::ops::verify::published_hashes::hash_package;
 use crate::ops::{
-    Finding, FindingKind, LockSite, OpError, Reporter, Subject, Verification, requires_providers,
+    Fetcher, Finding, FindingKind, LockSite, OpError, PackageFailure, SilentReporter, SourcedRoot,
+    Subject, Verification, root_requirements,
 };
-use crate::package::{DirectoryHashError, KnownContents, h1_of_directory, is_plugin_name};
-use crate::store::{InstallStore, KnownFiles, MirrorInventory, PackageCache};
+use crate::package::{DirectoryHashError, h1_of_directory};
+use crate::store::InstallStore;
 
-#[derive(Debug, Clone)]
-pub struct VerifyInstalledRequest {
-    pub roots: Vec<InstalledRoot>,
-    /// The platforms that have to be installed. Packages for others are verified, too.
+#[derive(Debug)]
+pub struct VerifyInstalledRequest<'s> {
+    pub roots: Vec<SourcedRoot<'s>>,
+    /// The platforms that have to be installed.
     pub platforms: BTreeSet<Platform>,
     /// How many directories are read at once.
     pub jobs: usize,
-    /// The filesystem mirrors that are part of the repository.
-    pub vendor_dirs: Vec<PathBuf>,
-}
-
-#[derive(Debug, Clone)]
-pub struct InstalledRoot {
-    pub module: RootModule,
-    pub lock: LockSite,
-    pub providers_dir: PathBuf,
+    /// Directory for packages that no cache stores.
+    pub temporary: PathBuf,
 }
 
 /// Compares the lock files of each root module, for providers and for modules, with what is
 /// installed.
 pub async fn verify_installed(
-    request: &VerifyInstalledRequest,
-    cache: Option<&PackageCache>,
-    reporter: &dyn Reporter,
+    fetcher: &Fetcher<'_>,
+    request: &VerifyInstalledRequest<'_>,
 ) -> Verification {
     let mut has_unchecked = false;
     let (mut findings, mut failures) = (Vec::new(), Vec::new());
     let (mut checks, mut modules) = (Vec::new(), Vec::new());
-    for root in &request.roots {
-        let name = root.lock.name.as_deref();
+    for (number, root) in request.roots.iter().enumerate() {
+        let name = root.name.as_deref();
         let verified = verify_modules(&root.module, name, request.jobs).await;
         findings.extend(verified.findings);
         failures.extend(verified.failures);
         modules.extend(verified.outcomes);
         has_unchecked |= verified.has_unchecked;
-        let has_module_lock = || root.module.dir.join(MODULE_LOCK_NAME).exists();
-        if !root.lock.path.exists()
-            && has_module_lock()
-            && requires_providers(&root.module).is_ok_and(|it| !it)
-        {
-            // A root module may call modules without requiring a provider.
-            continue;
-        }
-        match list(root, request).await {
+        match list(number, root, &request.platforms) {
             Ok(listed) => {
                 findings.extend(listed.findings);
                 checks.extend(listed.checks);
             }
-            Err(error) => failures.push(error.in_root("verify", root.lock.name.as_deref())),
+            Err(error) => failures.push(error.in_root("verify", name)),
         }
     }
     if has_unchecked {
-        reporter.note("skipped modules without a module lock; `provender lock` writes one");
+        fetcher.reporter.note("skipped modules that are not locked; `provender lock` locks them");
     }
     let looked_at: Vec<_> = checks.iter().map(Check::looked_at).collect();
-    let cache = cache.cloned();
-    let groups = grouped(checks).into_values();
-    let checked = stream::iter(groups)
-        .map(|group| {
-            let cache = cache.clone();
-            on_blocking_pool(move || examined(&group, cache.as_ref()))
-        })
-        .buffer_unordered(request.jobs)
-        .collect::<Vec<_>>()
-        .await;
-    for (found, failed) in checked {
-        findings.extend(found);
-        failures.extend(failed);
+    let groups = stream::iter(grouped(checks).into_values());
+    let examining = groups.map(|group| on_blocking_pool(move || examined(group)));
+    let mut unmatched = Vec::new();
+    for examined in examining.buffer_unordered(request.jobs).collect::<Vec<_>>().await {
+        findings.extend(examined.findings);
+        failures.extend(examined.failure);
+        unmatched.extend(examined.unmatched);
     }
+    let prepare = async |work| Prepared::Work { work, weight: 0 };
+    let compare = async |(check, h1): (Check, PackageHash), slot| {
+        compare_by_archive(fetcher, request, &check, &h1, &slot).await
+    };
+    let compared = heaviest_first(unmatched, request.jobs, prepare, compare).await;
+    findings.extend(compared.into_iter().flatten());
     let mut verification = Verification::of_roots(looked_at, findings, failures);
     verification.summary.modules = modules;
     verification
 }
 
 /// The packages of a root module, before their files are read.
+#[derive(Default)]
 struct Listed {
     checks: Vec<Check>,
     findings: Vec<Finding>,
@@ -109,30 +103,75 @@ struct Listed {
 /// A directory to read, and the lock of its package.
 struct Check {
     id: PackageId,
+    store: InstallStore,
     dir: PathBuf,
     lock: ProviderLock,
+    /// The position of its root module in the request, and the name.
+    number: usize,
     root: Option<String>,
-    /// Whether the package may come from the repository: its directory is a link into the root
-    /// module, or a filesystem mirror in the repository has the package.
-    is_of_repository: bool,
 }
 
-async fn list(root: &InstalledRoot, request: &VerifyInstalledRequest) -> Result<Listed, OpError> {
-    let lock = LockUnderTest::read(&root.lock)?;
-    let dir = RootedPath::new(&root.providers_dir);
-    let inventory_of = |dir: PathBuf| {
-        on_blocking_pool(move || {
-            if dir.is_dir() {
-                MirrorInventory::of(&RootedPath::new(dir))
-            } else {
-                Ok(MirrorInventory::default())
+/// The providers that `install` installs for a root module.
+struct Needed {
+    providers: BTreeSet<ProviderAddr>,
+    /// Whether configuration that could not be read may require any other provider.
+    is_open: bool,
+}
+
+impl Needed {
+    fn of_root(root: &SourcedRoot<'_>) -> Self {
+        match root_requirements(&root.module, &SilentReporter) {
+            Ok(required) => Self {
+                is_open: !(required.not_installed.is_empty() && required.failures.is_empty()),
+                providers: (required.requirements.into_keys())
+                    .filter(|addr| !root.overridden.contains_key(addr))
+                    .collect(),
+            },
+            Err(error) => {
+                log::info!("cannot find the required providers: {}", with_causes(&error));
+                Self { providers: BTreeSet::new(), is_open: true }
             }
-        })
-    };
-    let installed = inventory_of(dir.to_path_buf()).await?;
-    let mut listed = compare_names(&lock, &InstallStore::new(dir), &installed, &request.platforms);
-    let store = InstallStore::new(RootedPath::new(&root.providers_dir));
-    for (id, dir) in on_blocking_pool(move || store.doubles()).await? {
+        }
+    }
+}
+
+/// Compares the locks with the requirements, and with the directories that exist. Blocks.
+fn list(
+    number: usize,
+    root: &SourcedRoot<'_>,
+    platforms: &BTreeSet<Platform>,
+) -> Result<Listed, OpError> {
+    let site = LockSite::of_root(root.name.clone(), &root.module);
+    let needed = Needed::of_root(root);
+    let has_module_lock = || root.module.dir.join(MODULE_LOCK_NAME).exists();
+    if !site.path.exists() && needed.providers.is_empty() && (!needed.is_open || has_module_lock())
+    {
+        return Ok(Listed::default());
+    }
+    let lock = LockUnderTest::read(&site)?;
+    let store = InstallStore::new(root.module.data_dir.join("providers"));
+    let (mut checks, mut findings) = (Vec::new(), strays(&store)?);
+    let packages = lock.packages(platforms).into_iter();
+    for (id, locked) in packages.filter(|(id, _)| !root.overridden.contains_key(&id.addr)) {
+        let dir = PathBuf::from(store.dir(&id));
+        if dir.is_dir() {
+            let (store, lock, root) = (store.clone(), locked.clone(), root.name.clone());
+            checks.push(Check { id, store, dir, lock, number, root });
+        } else if needed.is_open || needed.providers.contains(&id.addr) {
+            findings.push(missing(&id, &dir));
+        }
+    }
+    if let Some(locks) = &lock.locks {
+        let addrs = needed.providers.iter().filter(|addr| !locks.providers.contains_key(*addr));
+        findings.extend(addrs.map(unlocked));
+    }
+    let findings = findings.into_iter().map(|finding| lock.label(finding));
+    Ok(Listed { checks, findings: findings.chain(lock.findings.clone()).collect() })
+}
+
+/// Reports the directories that `install` removes. Blocks.
+fn strays(store: &InstallStore) -> Result<Vec<Finding>, OpError> {
+    let stray = |(id, dir): (Option<PackageId>, RootedPath)| {
         let reason = match id {
             Some(_) => {
                 "its name is equivalent to that of the installed package, and the tools may run either"
@@ -140,71 +179,9 @@ async fn list(root: &InstalledRoot, request: &VerifyInstalledRequest) -> Result<
             None => "its name is invalid, and the tools may take it for that of a provider",
         };
         let subject = id.as_ref().map(Subject::from).unwrap_or_default();
-        let stray = Finding::new(FindingKind::Stray, subject).at(&dir).because(reason);
-        listed.findings.push(lock.label(stray));
-    }
-    for dir in &request.vendor_dirs {
-        let vendored = inventory_of(dir.clone()).await?;
-        for check in &mut listed.checks {
-            check.is_of_repository |= vendored.has(&check.id);
-        }
-    }
-    Ok(listed)
-}
-
-/// Compares the locks with the directories that exist.
-fn compare_names(
-    lock: &LockUnderTest,
-    store: &InstallStore,
-    inventory: &MirrorInventory,
-    platforms: &BTreeSet<Platform>,
-) -> Listed {
-    let mut checks = BTreeMap::new();
-    let mut findings = lock.findings.clone();
-    for (id, locked) in lock.packages(platforms) {
-        let dir = PathBuf::from(store.dir(&id));
-        if dir.is_dir() {
-            checks.insert(id, (dir, locked));
-        } else {
-            findings.push(lock.label(missing(&id, &dir)));
-        }
-    }
-    for (addr, there) in &inventory.providers {
-        let locked = lock.locks.as_ref().map(|locks| locks.providers.get(addr));
-        for ((version, platform), dir) in there.unpacked_or_linked() {
-            let dir = store.root().join(dir).to_path_buf();
-            let id = PackageId {
-                addr: addr.clone(),
-                version: version.clone(),
-                platform: platform.clone(),
-            };
-            match locked {
-                // If the lock file cannot be parsed, nothing can be said.
-                None => {}
-                // The tools skip a link that leads nowhere.
-                Some(_) if !dir.is_dir() => {}
-                Some(Some(lock)) if lock.version == *version => {
-                    checks.entry(id).or_insert((dir, lock));
-                }
-                // After an upgrade, the tools leave other versions behind, but never use them.
-                Some(Some(_)) => log::info!("{id} is installed but not locked"),
-                Some(None) => findings.push(lock.label(unlocked(&id, &dir))),
-            }
-        }
-    }
-    let top = lock.site.path.parent().and_then(|top| top.canonicalize().ok());
-    let leads_back = |dir: &Path| {
-        let real = dir.canonicalize().ok().filter(|_| dir.is_symlink());
-        real.zip(top.as_ref()).is_some_and(|(real, top)| real.starts_with(top))
+        Finding::new(FindingKind::Stray, subject).at(&dir).because(reason)
     };
-    let check = |(id, (dir, lock_of)): (PackageId, (PathBuf, &ProviderLock))| Check {
-        id,
-        is_of_repository: leads_back(&dir),
-        dir,
-        lock: lock_of.clone(),
-        root: lock.site.name.clone(),
-    };
-    Listed { checks: checks.into_iter().map(check).collect(), findings }
+    Ok(store.doubles()?.into_iter().map(stray).collect())
 }
 
 fn missing(id: &PackageId, dir: &Path) -> Finding {
@@ -216,9 +193,9 @@ fn missing(id: &PackageId, dir: &Path) -> Finding {
     }
 }
 
-fn unlocked(id: &PackageId, dir: &Path) -> Finding {
-    let finding = Finding::new(FindingKind::Unlocked, id).at(dir);
-    finding.because("the provider is not in the lock file")
+fn unlocked(addr: &ProviderAddr) -> Finding {
+    let finding = Finding::new(FindingKind::Unlocked, Subject::provider(addr));
+    finding.because("the provider is required, but not in the lock file")
 }
 
 /// Groups checks of the same directory, which may belong to several root modules.
@@ -251,30 +228,37 @@ fn same_files(seen: &mut Vec<(BTreeMap<String, FileStamp>, PathBuf)>, dir: PathB
     dir
 }
 
-type Examined = (Vec<Finding>, Vec<OpError>);
+/// The result for the checks of one directory.
+#[derive(Default)]
+struct Examined {
+    findings: Vec<Finding>,
+    failure: Option<OpError>,
+    /// The checks whose lock does not have the hash of the directory, with that hash.
+    unmatched: Vec<(Check, PackageHash)>,
+}
 
 /// Hashes the directory of a group, and compares it with the locks of each root module.
-fn examined(group: &[Check], cache: Option<&PackageCache>) -> Examined {
-    let Some(first) = group.first() else {
-        return Examined::default();
-    };
-    let (mut findings, mut failures) = (Vec::new(), Vec::new());
-    match h1_of_directory(&first.dir) {
-        Ok(h1) => {
-            let found =
-                |check: &Check| compared(check, &h1, cache).or_else(|| not_executable(check));
-            findings.extend(group.iter().filter_map(found));
+fn examined(group: Vec<Check>) -> Examined {
+    let mut examined = Examined::default();
+    match group.first().map(|first| h1_of_directory(&first.dir)) {
+        None => {}
+        Some(Ok(h1)) => {
+            for check in group {
+                if check.lock.hashes.contains(&h1) {
+                    examined.findings.extend(not_executable(&check));
+                } else {
+                    examined.unmatched.push((check, h1.clone()));
+                }
+            }
         }
-        Err(error) if is_wrong(&error) => {
+        Some(Err(error)) if is_wrong(&error) => {
             let text = with_causes(&error);
-            findings.extend(group.iter().map(|check| {
-                let finding = Finding::new(FindingKind::Damaged, &check.id).at(&check.dir);
-                check.label(finding.got(&text))
-            }));
+            let damaged = |check: &Check| check.finding(FindingKind::Damaged).got(&text);
+            examined.findings.extend(group.iter().map(damaged));
         }
-        Err(error) => failures.push(OpError::Store(error.into())),
+        Some(Err(error)) => examined.failure = Some(OpError::Store(error.into())),
     }
-    (findings, failures)
+    examined
 }
 
 /// Whether the directory is at fault, e.g. because of a broken link, and not the permissions of
@@ -294,82 +278,62 @@ impl Check {
         LookedAt { id: self.id.clone(), root: self.root.clone(), known: Known::default() }
     }
 
-    fn label(&self, finding: Finding) -> Finding {
-        Finding { lock: self.root.clone(), ..finding }
+    fn finding(&self, kind: FindingKind) -> Finding {
+        Finding { lock: self.root.clone(), ..Finding::new(kind, &self.id).at(&self.dir) }
     }
 }
 
-/// Reports a package whose files are correct but whose plugin is not executable. Hashes do not
-/// cover permissions, and an archive may have been packed without them, e.g. on Windows.
+/// Reports a package whose files are correct but whose plugin is not executable.
 fn not_executable(check: &Check) -> Option<Finding> {
-    if check.id.platform.os() == "windows" {
-        return None;
-    }
-    let names = disk::file_names(&check.dir).ok()?.into_iter();
-    let is_plugin =
-        |name: &String| is_plugin_name(name, check.id.addr.ty()) && check.dir.join(name).is_file();
-    // If there are several, the tools use the first one (facts/providers 3.13).
-    let plugin = check.dir.join(names.filter(is_plugin).min()?);
-    let finding = Finding::new(FindingKind::NotExecutable, &check.id).at(&plugin);
-    let finding = finding.because("the files are correct, but the tools cannot start the plugin");
-    (disk::is_executable(&plugin).ok() == Some(false)).then(|| check.label(finding))
+    let plugin = check.store.unexecutable_plugin(&check.id)?;
+    let finding = check.finding(FindingKind::NotExecutable).at(&plugin);
+    Some(finding.because("the files are correct, but the tools cannot start the plugin"))
 }
 
-/// Compares the hash of a directory with the locked ones.
-fn compared(check: &Check, h1: &PackageHash, cache: Option<&PackageCache>) -> Option<Finding> {
-    if check.lock.hashes.contains(h1) {
-        let known =
-            cache.map_or(KnownFiles::Unknown, |it| it.compare(&check.id, h1, &check.lock.hashes));
-        let finding = || Finding::new(FindingKind::Mismatch, &check.id).at(&check.dir).got(h1);
-        if known == KnownFiles::Other {
-            return Some(check.label(finding().because(REFUTED)));
-        }
-        if known == KnownFiles::Unsigned {
-            let unsigned = Finding::new(FindingKind::Unsigned, &check.id).at(&check.dir);
-            return Some(check.label(unsigned.because(ENFORCED)));
-        }
-        let is_vouched =
-            !check.is_of_repository || cache.is_some_and(|it| it.has_signed(&check.id, h1));
-        let own = || Finding::new(FindingKind::Incomparable, &check.id).at(&check.dir);
-        return (!is_vouched).then(|| check.label(own().because(OF_REPOSITORY)));
-    }
-    let known = cache.and_then(|cache| cache.known_contents(&check.id).ok());
-    let of_this = known.into_iter().flatten();
-    let of_this = of_this.filter(|(_, contents)| contents.h1_directory == *h1);
-    let archives: Vec<(PackageHash, KnownContents)> =
-        of_this.map(|(digest, contents)| (PackageHash::zh(digest), contents)).collect();
-    let is_locked = |hash: &PackageHash| check.lock.hashes.contains(hash);
-    let finding = |kind| Finding::new(kind, &check.id).at(&check.dir).got(h1);
+/// Checks a directory whose hash `h1` is not locked. `install --locked` leaves such a directory if the
+/// lock file only has a hash of the archive, so the archive decides.
+async fn compare_by_archive(
+    fetcher: &Fetcher<'_>,
+    request: &VerifyInstalledRequest<'_>,
+    check: &Check,
+    h1: &PackageHash,
+    slot: &Slot,
+) -> Option<Finding> {
+    let source = request.roots[check.number].source;
+    let obtainer = Obtainer { source, fetcher, contents: Contents::Hashes };
+    let hasher = Hasher { obtainer, temporary: &request.temporary };
     let locked = comparable(&check.lock, |hash| hash.scheme() == HashScheme::H1);
-    let found = if archives.iter().any(|(zh, _)| is_locked(zh)) {
-        finding(FindingKind::Incomparable).expected(&listed(&locked)).because(NOT_AS_A_DIRECTORY)
-    } else if archives.iter().any(|(_, contents)| is_locked(&contents.h1_zip)) {
-        finding(FindingKind::Incomparable)
-            .expected(&listed(&locked))
-            .because(OTHER_FORM_OF_DIRECTORY)
-    } else if locked.is_empty() {
-        finding(FindingKind::Incomparable).because(
-            "the lock file has no `h1` hash for it, and `zh` hashes are those of archives, so they cannot be compared with a directory",
-        )
-    } else if locked.len() == check.lock.sorted_hashes().len() {
-        finding(FindingKind::Mismatch).expected(&listed(&locked))
-    } else {
-        finding(FindingKind::Mismatch).expected(&listed(&locked)).because(
-            "the `zh` hashes in the lock file cannot be compared with a directory, and the package cache does not know these files",
-        )
-    };
-    Some(check.label(found))
+    let mismatch = check.finding(FindingKind::Mismatch).got(h1).expected(&listed(&locked));
+    match package(hasher, check, slot).await {
+        Ok(package)
+            if package.h1 == *h1 && package.hashes().any(|it| check.lock.hashes.contains(it)) =>
+        {
+            fetcher.reporter.warning(&format!(
+                "the lock file only has a hash of the archive of {}, and the tools do not start it without that of its files; run `provender lock --platform {}`",
+                check.id, check.id.platform
+            ));
+            not_executable(check)
+        }
+        Ok(_) => Some(mismatch),
+        Err(failure) => {
+            let kind = if locked.is_empty() { FindingKind::Incomparable } else { mismatch.kind };
+            let cause = with_causes(&failure);
+            let explanation =
+                format!("the files cannot be compared with the locked archive: {cause}");
+            Some(Finding { kind, ..mismatch }.because(explanation))
+        }
+    }
 }
 
-const OF_REPOSITORY: &str = "it comes from a directory in this repository, and only the repository's own lock file confirms it";
-
-const REFUTED: &str = "the lock file allows these files, but the package that was verified on this machine has others";
-
-const ENFORCED: &str =
-    "this machine knows no signature for it, but `OPENTOFU_ENFORCE_GPG_VALIDATION` requires one";
-
-const NOT_AS_A_DIRECTORY: &str = "the files are those of the locked archive, but the lock file has only its `zh` hash, and the tools \
-     only compare `h1` hashes with unpacked files, so they refuse to start it";
-
-const OTHER_FORM_OF_DIRECTORY: &str = "the files are those of the locked archive, but the lock file has the `h1` hash of the archive, which includes directory entries \
-     and the names as written there, instead of the hash of the unpacked directory";
+/// The hashes of the package, from the cache or its source.
+async fn package(
+    hasher: Hasher<'_>,
+    check: &Check,
+    slot: &Slot,
+) -> Result<HashedPackage, PackageFailure> {
+    if let Some(cached) = hasher.cached(&check.id, &check.lock.hashes).await? {
+        return Ok(cached);
+    }
+    let meta = hasher.obtainer.source.package_meta(&check.id).await?;
+    hash_package(hasher, &meta, slot).await
+}

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use crate::address::{Platform, Tool};
 use crate::config::RootModule;
 use crate::disk::Boundary;
-use crate::document::{HclProblem, Locks, PackageId, ProviderLock};
+use crate::document::{HclProblem, LOCK_FILE_NAME, Locks, PackageId, ProviderLock};
 use crate::hash::PackageHash;
 use crate::ops::roots::lock_file::read_lock_file;
 use crate::ops::{Finding, FindingKind, OpError, Subject};
@@ -23,6 +23,12 @@ pub struct LockSite {
 }
 
 impl LockSite {
+    /// The lock file of a root module.
+    pub fn of_root(name: Option<String>, root: &RootModule) -> Self {
+        let path = root.dir.join(LOCK_FILE_NAME);
+        Self { name, path, tool: root.tool, root: Some(root.clone()) }
+    }
+
     pub(in crate::ops) fn within(&self) -> Option<&Boundary> {
         self.root.as_ref().map(|root| &root.repository)
     }
@@ -33,6 +39,7 @@ pub(in crate::ops) struct LockUnderTest {
     pub(in crate::ops) site: LockSite,
     /// `None` if the file cannot be parsed.
     pub(in crate::ops) locks: Option<Locks>,
+    /// Why it cannot be parsed.
     pub(in crate::ops) findings: Vec<Finding>,
 }
 
@@ -43,10 +50,7 @@ impl LockUnderTest {
             return Err(OpError::NoLockFile { path: site.path.clone() });
         }
         let (locks, findings) = match read_lock_file(&site.path, site.within(), site.tool) {
-            Ok(locks) => {
-                let findings = suspicions(&locks, &site.path);
-                (Some(locks), findings)
-            }
+            Ok(locks) => (Some(locks), Vec::new()),
             Err(OpError::Lock { source, .. }) => {
                 let problems = source.problems.iter();
                 (None, problems.map(|it| refused(it, &site.path)).collect())
@@ -56,6 +60,12 @@ impl LockUnderTest {
         let mut read = Self { site: site.clone(), locks, findings: Vec::new() };
         read.findings = findings.into_iter().map(|it| read.label(it)).collect();
         Ok(read)
+    }
+
+    /// The problems in text that the tools and `install` accept.
+    pub(in crate::ops) fn suspicions(&self) -> impl Iterator<Item = Finding> {
+        let found = self.locks.iter().flat_map(|locks| suspicions(locks, &self.site.path));
+        found.map(|finding| self.label(finding))
     }
 
     /// The locked packages for these platforms.

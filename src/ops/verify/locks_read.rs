@@ -46,7 +46,7 @@ impl ReadLocks {
         for site in &request.locks {
             match LockUnderTest::read(site) {
                 Ok(lock) => {
-                    findings.extend(lock.findings.clone());
+                    findings.extend(lock.findings.iter().cloned().chain(lock.suspicions()));
                     locks.push(lock);
                 }
                 Err(error) => failures.push(error),

@@ -3,10 +3,11 @@
 
 pub(super) mod evidence;
 pub(super) mod fix;
-pub(super) mod fix_executables;
 pub(super) mod installed;
 pub(super) mod lock_file;
 pub(super) mod locks_read;
 pub(super) mod mirror;
 pub(super) mod modules;
 pub(super) mod published;
+mod published_hashes;
+mod published_modules;

@@ -3,12 +3,13 @@
 //!
 //! The manifest decides from which directory the tools load a module, even a local one, so each
 //! entry is compared with the directory where the module has to be. All files except hidden ones
-//! are read. Modules that are installed and called but not locked are reported, too. Entries that
-//! are no longer called, which the tools leave behind (facts/modules 3.2), are ignored.
+//! are read. As in `install`, a lock entry only counts for a call that it matches, and entries that
+//! are no longer called (facts/modules 3.2) are ignored.
 //!
 //! Local calls are checked even without a lock. Another source in the manifest can mean that the
 //! tools have computed one which no check has seen.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use futures_util::StreamExt;
@@ -38,7 +39,7 @@ pub(in crate::ops) struct VerifiedModules {
     pub(in crate::ops) outcomes: Vec<ModuleOutcome>,
     pub(in crate::ops) findings: Vec<Finding>,
     pub(in crate::ops) failures: Vec<OpError>,
-    /// Whether downloaded modules are installed that no module lock covers.
+    /// Whether downloaded modules are installed that are not locked.
     pub(in crate::ops) has_unchecked: bool,
 }
 
@@ -93,12 +94,12 @@ impl VerifiedModules {
     ) -> Result<(), OpError> {
         let place = ModulesPlace::of(root);
         let manifest = place.read(root.tool)?;
-        let checks = lock.calls.iter().map(|(key, locked)| Check {
-            key,
-            lock,
-            locked,
-            record: manifest.records.get(key),
-            place: &place,
+        let mut calls = Installed { root, lock, manifest: &manifest, place: &place }.walk()?;
+        self.has_unchecked = calls.has_unlocked;
+        self.findings.append(&mut calls.findings);
+        self.failures.append(&mut calls.failures);
+        let checks = lock.calls.iter().filter(|(key, _)| calls.needs(key)).map(|(key, locked)| {
+            Check { key, lock, locked, record: manifest.records.get(key), place: &place }
         });
         let checks = stream::iter(checks).map(|check| async move { (check.find().await, check) });
         let checked: Vec<_> = checks.buffered(jobs).collect().await;
@@ -110,20 +111,11 @@ impl VerifiedModules {
             }
             self.outcomes.push(check.outcome(is_right));
         }
-        let installed = Installed { root, lock, manifest: &manifest, place: &place };
-        let (findings, failures) = installed.walk()?;
-        // An entry that does not match its call cannot be installed, so only the mismatch is
-        // reported.
-        let is_unlocked = |it: &Finding| it.kind == FindingKind::Unlocked;
-        let is_told =
-            |it: &Finding| findings.iter().any(|other| is_unlocked(other) && key(other) == key(it));
-        self.findings.retain(|it| !is_told(it));
-        self.findings.extend(findings);
-        self.failures.extend(failures);
         Ok(())
     }
 
-    fn label(self, name: Option<&str>) -> Self {
+    /// Adds the name of the root module to all results.
+    pub(super) fn label(self, name: Option<&str>) -> Self {
         let root = name.map(str::to_owned);
         let finding = |finding: Finding| Finding { lock: root.clone(), ..finding };
         let outcome = |outcome: ModuleOutcome| ModuleOutcome { root: root.clone(), ..outcome };
@@ -223,34 +215,66 @@ struct Installed<'i> {
     place: &'i ModulesPlace,
 }
 
+/// What the walk over the calls of a root module has found.
+#[derive(Default)]
+struct Calls {
+    /// The calls that match their lock entries.
+    locked: BTreeSet<CallKey>,
+    /// The calls whose modules could not be read, each with a final `.`.
+    unread: Vec<String>,
+    /// Whether an installed module is not locked.
+    has_unlocked: bool,
+    findings: Vec<Finding>,
+    /// The calls that no tool can follow.
+    failures: Vec<OpError>,
+}
+
+impl Calls {
+    /// Whether `install` would use the lock entry with this key.
+    fn needs(&self, key: &CallKey) -> bool {
+        self.locked.contains(key) || self.unread.iter().any(|above| key.starts_with(above))
+    }
+}
+
 impl Installed<'_> {
-    /// Follows the calls. Returns the problems of installed modules that are not locked and of the
-    /// records of local calls, and the calls that no tool can follow.
-    fn walk(&self) -> Result<(Vec<Finding>, Vec<OpError>), OpError> {
-        let mut findings = Vec::new();
+    /// Follows the calls, and checks the records of local ones.
+    fn walk(&self) -> Result<Calls, OpError> {
+        let mut calls = Calls::default();
         let mut walk = start_walk(self.root)?;
         walk.run(|call| {
             let record = self.place.installed(self.manifest, call);
-            findings.extend(self.unlocked(call, record));
-            if record.is_none() && !self.lock.calls.contains_key(&call.key) {
-                findings.extend(self.unrecorded(&call.key, &call.source));
+            let package = match (gap(self.lock, call), record) {
+                (None, _) => {
+                    calls.locked.insert(call.key.clone());
+                    record.and_then(|record| self.package(&call.key, record).ok())
+                }
+                (Some(_), Some(record))
+                    if self.place.may_be(&call.key, &record.dir, &call.source) =>
+                {
+                    calls.has_unlocked = true;
+                    Some(self.place.own_package(&call.key, &record.dir))
+                }
+                (Some(gap), _) => {
+                    calls.findings.extend(self.not_installed(call, &gap));
+                    None
+                }
+            };
+            if package.is_none() {
+                calls.unread.push(format!("{}.", call.key));
             }
-            let record = record?;
-            let package = self.package(&call.key, record).ok()?;
-            Some((package, record.dir.clone(), record.version.clone()))
+            Some((package?, record?.dir.clone(), record?.version.clone()))
         });
-        findings.extend(walk.modules.iter().filter_map(|(key, it)| self.local(key, it)));
+        calls.findings.extend(walk.modules.iter().filter_map(|(key, it)| self.local(key, it)));
         let wrong = walk.failures.into_iter();
-        let failures = wrong.map(|failure| OpError::ModuleCall(Box::new(failure)));
-        Ok((findings, failures.collect()))
+        calls.failures.extend(wrong.map(|failure| OpError::ModuleCall(Box::new(failure))));
+        Ok(calls)
     }
 
-    /// Reports an installed module that is not locked, or a lock entry that does not match its
-    /// call.
-    fn unlocked(&self, call: &OpenCall, record: Option<&ModuleRecord>) -> Option<Finding> {
-        let explanation = match gap(self.lock, call)? {
-            ModuleLockGap::Absent if record.is_none() => return None,
-            ModuleLockGap::Absent => "it is not in the module lock",
+    /// Reports a call that is neither installed nor locked, if the module lock knows it or a call
+    /// below it.
+    fn not_installed(&self, call: &OpenCall, gap: &ModuleLockGap) -> Option<Finding> {
+        let explanation = match gap {
+            ModuleLockGap::Absent => return self.unrecorded(&call.key, &call.source),
             ModuleLockGap::Other(_) => {
                 "the source, version or directory in the module lock does not match the call"
             }
@@ -258,11 +282,9 @@ impl Installed<'_> {
                 "the module lock locks it without the `commit` or `archive` of its package"
             }
         };
-        let (source, version) = (call.source.redacted(), record.and_then(|it| it.version.as_ref()));
-        let subject = subject(&call.key, &source, version);
+        let subject = subject(&call.key, &call.source.redacted(), None);
         let finding = Finding::new(FindingKind::Unlocked, subject);
-        let finding = finding.at(&self.place.dir_of(&call.key));
-        Some(finding.because(explanation))
+        Some(finding.at(&self.place.dir_of(&call.key)).because(explanation))
     }
 
     /// The package of an installed module, if the module was fetched.
@@ -308,11 +330,6 @@ impl Installed<'_> {
 
 /// A record names another directory than the locked one. This is reported elsewhere.
 struct Misplaced;
-
-fn key(finding: &Finding) -> Option<&str> {
-    let module = finding.subject.module.as_ref();
-    module.map(|module| module.key.as_str())
-}
 
 fn subject(key: &str, source: &str, version: Option<&ModuleVersion>) -> Subject {
     Subject {

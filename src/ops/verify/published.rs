@@ -1,56 +1,118 @@
-//! Compares lock files with what registries publish today, using only metadata: finds releases that
-//! were replaced, versions that were withdrawn, and platforms that are missing.
+//! `verify --registry`: compares lock files with what is published today. Finds hashes that belong
+//! to no published package, versions that were withdrawn, and platforms that are missing.
+//!
+//! This is the check for pull requests, so it believes nothing in the checkout (promise 3). It reads
+//! no installed package, and a package cache there only supplies bytes that match a signed digest.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use futures_util::StreamExt;
 use futures_util::stream;
 
-use crate::document::{PackageId, ProviderLock, Published};
+use crate::address::ProviderAddr;
+use crate::document::PackageId;
 use crate::failure::{ExitCode, Failure, with_causes};
-use crate::hash::{HashScheme, PackageHash};
 use crate::http::AccessRules;
+use crate::ops::lock::hashes::Hasher;
+use crate::ops::packages::ahead::Contents;
+use crate::ops::packages::obtain::Obtainer;
+use crate::ops::packages::pipeline::{Prepared, heaviest_first};
 use crate::ops::results::verification::Known;
 use crate::ops::roots::requirements::own_hosts;
-use crate::ops::verify::lock_file::{LockUnderTest, comparable, listed};
+use crate::ops::verify::lock_file::LockUnderTest;
 use crate::ops::verify::locks_read::{LocksOf, ReadLocks};
 use crate::ops::verify::mirror::lock_files::{Account, kind_of};
+use crate::ops::verify::published_hashes::{LockedRelease, check_metadata};
+use crate::ops::verify::published_modules::verify_published_modules;
 use crate::ops::{
-    Fetcher, Finding, FindingKind, PackageFailure, PackageOutcome, Subject, Verification,
-    VerifyLocksRequest,
+    Fetcher, Finding, FindingKind, PackageFailure, PackageOutcome, SourcedRoot, Subject,
+    Verification, VerifyLocksRequest,
 };
-use crate::package::Expectation;
 use crate::source::{PackageMeta, Source, SourceError};
+use crate::version::Version;
 
-/// Compares the hashes of lock files with those that the source publishes.
+#[derive(Debug)]
+pub struct VerifyPublishedRequest<'s> {
+    pub providers: VerifyLocksRequest,
+    /// The root modules that have a module lock.
+    pub modules: Vec<SourcedRoot<'s>>,
+    /// Directory for packages that no cache stores.
+    pub temporary: PathBuf,
+}
+
+/// Compares the hashes in lock files with those of the packages that `source` publishes, and module
+/// locks with the sources of their modules.
 pub async fn verify_published(
     source: &dyn Source,
     fetcher: &Fetcher<'_>,
-    request: &VerifyLocksRequest,
+    request: VerifyPublishedRequest<'_>,
 ) -> Verification {
-    let read = ReadLocks::of(request);
+    let VerifyPublishedRequest { providers, modules, temporary } = request;
+    let obtainer = Obtainer { source, fetcher, contents: Contents::Hashes };
+    let mut account =
+        verify_providers(Hasher { obtainer, temporary: &temporary }, &providers).await;
+    let mut outcomes = Vec::new();
+    for verified in verify_published_modules(fetcher, modules, providers.jobs, temporary).await {
+        account.findings.extend(verified.findings);
+        account.failures.extend(verified.failures);
+        outcomes.extend(verified.outcomes);
+    }
+    let mut verification = Verification::of(account.looked_at, account.findings, account.failures);
+    verification.summary.modules = outcomes;
+    verification
+}
+
+async fn verify_providers(hasher: Hasher<'_>, request: &VerifyLocksRequest) -> Account {
+    let mut read = ReadLocks::of(request);
+    let mut account = Account {
+        findings: std::mem::take(&mut read.findings),
+        failures: std::mem::take(&mut read.failures),
+        ..Account::default()
+    };
+    let releases = releases(hasher.obtainer, &read, request, &mut account).await;
+    let prepare = async |work| Prepared::Work { work, weight: 0 };
+    let verify = async |release: LockedRelease<'_>, slot| release.verify(hasher, &slot).await;
+    for result in heaviest_first(releases.into_values(), request.jobs, prepare, verify).await {
+        match result {
+            Ok(findings) => account.findings.extend(findings),
+            Err(failures) => account.failures.extend(failures),
+        }
+    }
+    account
+}
+
+/// The locked versions with valid metadata. Adds the problems of the others to `account`.
+async fn releases<'l>(
+    Obtainer { source, fetcher, .. }: Obtainer<'_>,
+    read: &'l ReadLocks,
+    request: &VerifyLocksRequest,
+    account: &mut Account,
+) -> BTreeMap<(ProviderAddr, Version), LockedRelease<'l>> {
     for lock in &read.locks {
         note_registries(lock, fetcher.http.rules());
     }
     let wanted = read.wanted(&request.platforms);
-    let asked = stream::iter(wanted)
+    fetcher.reporter.planned(wanted.len());
+    let responses = stream::iter(wanted)
         .map(|(id, locks)| async move { (ask(source, &id).await, id, locks) })
-        .buffer_unordered(request.jobs)
+        .buffered(request.jobs)
         .collect::<Vec<_>>()
         .await;
-    let mut account = Account::default();
-    for (answer, id, locks) in asked {
-        match answer {
-            Ok(Some(meta)) => enter(&mut account, &meta, &locks, fetcher),
-            Ok(None) => enter_unlisted(&mut account, &id, &locks),
-            Err(error) => enter_absent(&mut account, id, &locks, error),
+    let mut releases = BTreeMap::new();
+    for (response, id, locks) in responses {
+        match response {
+            Ok(Some(meta)) => {
+                if enter(account, &meta, &locks, fetcher) {
+                    let new = LockedRelease { requested: Vec::new(), locks };
+                    releases.entry((id.addr, id.version)).or_insert(new).requested.push(meta);
+                }
+            }
+            Ok(None) => enter_unlisted(account, &id, &locks),
+            Err(error) => enter_absent(account, id, &locks, error),
         }
     }
-    let mut findings = read.findings;
-    findings.extend(account.findings);
-    let mut failures = read.failures;
-    failures.extend(account.failures);
-    Verification::of(account.looked_at, findings, failures)
+    releases
 }
 
 /// The lock file of a root module also has the registries that only modules of others need.
@@ -78,30 +140,20 @@ async fn ask(source: &dyn Source, id: &PackageId) -> Result<Option<PackageMeta>,
     }
 }
 
-/// Checks that the registry's data about a package is consistent, and that its signature is good
-/// enough.
-fn proved(meta: &PackageMeta, fetcher: &Fetcher<'_>) -> Result<(), PackageFailure> {
-    let Expectation::Registry(registry) = meta.expectation() else {
-        return Ok(());
+/// Records a published package, and returns whether its metadata is valid.
+fn enter(
+    account: &mut Account,
+    meta: &PackageMeta,
+    locks: &LocksOf<'_>,
+    fetcher: &Fetcher<'_>,
+) -> bool {
+    account.looked_at.insert(meta.id.clone(), Known { verdict: None, size: meta.size });
+    let Err(failure) = check_metadata(meta, fetcher) else {
+        return true;
     };
-    fetcher.require_verdict(&meta.id, &registry.verdict()?)
-}
-
-fn enter(account: &mut Account, meta: &PackageMeta, locks: &LocksOf<'_>, fetcher: &Fetcher<'_>) {
-    let published = meta.published();
-    let proved = proved(meta, fetcher);
-    for (lock, locked) in locks {
-        let found = match &proved {
-            Ok(()) => compared(&meta.id, &published, locked),
-            Err(failure) => {
-                let finding = Finding::new(kind_of(failure), &meta.id);
-                vec![finding.because(with_causes(failure))]
-            }
-        };
-        account.findings.extend(found.into_iter().map(|it| lock.label(it)));
-    }
-    let known = Known { verdict: None, size: meta.size };
-    account.looked_at.insert(meta.id.clone(), known);
+    let finding = Finding::new(kind_of(&failure), &meta.id).because(with_causes(&failure));
+    account.findings.extend(locks.iter().map(|(lock, _)| lock.label(finding.clone())));
+    false
 }
 
 fn enter_unlisted(account: &mut Account, id: &PackageId, locks: &LocksOf<'_>) {
@@ -139,67 +191,6 @@ fn enter_absent(account: &mut Account, id: PackageId, locks: &LocksOf<'_>, error
         |lock: &LockUnderTest| lock.label(Finding::new(kind, subject.clone()).because(&text));
     account.findings.extend(locks.iter().map(|(lock, _)| found(lock)));
     account.looked_at.insert(id, Known::default());
-}
-
-/// Compares the lock of a package with the hashes that its registry publishes.
-fn compared(id: &PackageId, published: &Published, lock: &ProviderLock) -> Vec<Finding> {
-    let all: BTreeSet<&PackageHash> =
-        published.signed.iter().chain(&published.listed).chain(&published.vouched).collect();
-    let own: Vec<&PackageHash> = published.listed.iter().collect();
-    let locked_zh = comparable(lock, |hash| hash.scheme() == HashScheme::Zh);
-    let is_published = |hash: &PackageHash| all.contains(hash);
-    let fits = |hash: &&PackageHash| lock.hashes.contains(hash);
-    let of_version = |kind| Finding::new(kind, Subject::version(&id.addr, &id.version));
-    if locked_zh.is_empty() {
-        let fits_otherwise = published.vouched.iter().any(|hash| lock.hashes.contains(hash));
-        return if fits_otherwise {
-            Vec::new()
-        } else {
-            vec![Finding::new(FindingKind::Incomparable, id).got(&listed(&own)).because(
-                "the lock file has no `zh` hash for it, and the registry publishes no others; `h1` hashes are only \
-                 known after a download",
-            )]
-        };
-    }
-    if !locked_zh.iter().any(|hash| is_published(hash)) {
-        return vec![
-            of_version(FindingKind::UnpublishedHash)
-                .got(&listed(&all.iter().copied().collect::<Vec<_>>()))
-                .expected(&listed(&locked_zh))
-                .because("none of the locked `zh` hashes is published any more"),
-        ];
-    }
-    let is_gone = |hash: &&&PackageHash| hash.is_possible() && !is_published(hash);
-    let gone: Vec<&PackageHash> = locked_zh.iter().filter(is_gone).copied().collect();
-    if !own.iter().any(fits) && !gone.is_empty() {
-        return vec![
-            Finding::new(FindingKind::UnpublishedHash, id)
-                .got(&listed(&own))
-                .expected(&listed(&gone))
-                .because("its locked hashes are no longer published"),
-        ];
-    }
-    let mut findings = Vec::new();
-    if !own.iter().any(fits) {
-        findings.push(
-            Finding::new(FindingKind::Unlocked, id)
-                .got(&listed(&own))
-                .expected(&listed(&locked_zh))
-                .because(
-                    "the package for this platform is not locked, but those for other platforms are",
-                ),
-        );
-    }
-    // Without a signed list of all platforms, hashes may belong to other platforms.
-    if published.signed.len() > 1 {
-        let invented = locked_zh.iter().filter(|hash| hash.is_possible() && !is_published(hash));
-        findings.extend(invented.map(|hash| {
-            of_version(FindingKind::UnpublishedHash)
-                .got(hash)
-                .because("the publisher's signed SHA256SUMS document does not contain it")
-        }));
-    }
-    findings
 }
 
 #[cfg(test)]

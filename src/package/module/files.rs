@@ -19,19 +19,6 @@ use crate::failure::{Advice, ExitCode, Failure};
 
 /// Git's own files. They are not part of the module, and differ between equal clones.
 pub(super) const OF_GIT: &str = ".git";
-/// The disk space that an entry needs in addition to its content.
-const ENTRY_BYTES: u64 = 4 << 10;
-/// The disk space for another name of a file.
-const NAME_BYTES: u64 = 512;
-
-/// The disk space that a package needs, in bytes.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct PlacedSize {
-    pub whole: u64,
-    /// For a copy that shares its files with another one, but has its own directories.
-    pub shared: u64,
-}
-
 /// Why the files of a module cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum ModuleFilesError {
@@ -79,22 +66,20 @@ pub(super) struct ModuleFiles {
     repository: Option<PathBuf>,
 }
 
-/// The disk space that the package in `dir` needs. Blocks.
-pub fn package_size(dir: &Path) -> Result<u64, ModuleFilesError> {
-    Ok(ModuleFiles::below(dir, ModuleLimits::default())?.size())
+/// Fails if the package in `dir` exceeds the limits (promise 8). Blocks.
+pub fn check_size(dir: &Path) -> Result<(), ModuleFilesError> {
+    ModuleFiles::below(dir, ModuleLimits::default()).map(drop)
 }
 
-/// Like [`package_size`], but fails if the package must not be placed.
-pub fn placeable_size(dir: &Path) -> Result<PlacedSize, ModuleFilesError> {
+/// Like [`check_size`], but also fails if git would take a part of it for a repository (promise 1).
+pub fn check_placeable(dir: &Path) -> Result<(), ModuleFilesError> {
     let found = ModuleFiles::below(dir, ModuleLimits::default())?;
     if let Some(repository) = found.repository {
         let path = repository.strip_prefix(dir).unwrap_or(&repository);
         let path = Path::new(".").join(path);
         return Err(ModuleFilesError::Repository { path });
     }
-    let files = found.files.iter().filter(|it| it.kind.is_file()).count();
-    let shared = ENTRY_BYTES * (found.entries - files) as u64 + NAME_BYTES * files as u64;
-    Ok(PlacedSize { whole: found.size(), shared })
+    Ok(())
 }
 
 /// Whether the files below `dir` are within the limits so far; more may be arriving. Blocks.
@@ -104,10 +89,6 @@ pub fn are_within(dir: &Path, limits: ModuleLimits) -> bool {
 }
 
 impl ModuleFiles {
-    fn size(&self) -> u64 {
-        self.bytes + ENTRY_BYTES * self.entries as u64
-    }
-
     /// Walks the directory `root`.
     pub(super) fn below(root: &Path, limits: ModuleLimits) -> Result<Self, ModuleFilesError> {
         let mut found = Self::default();
@@ -167,8 +148,8 @@ mod tests {
     }
 
     fn repository_in(files: &[&str]) -> Option<String> {
-        match placeable_size(package(files).path()) {
-            Ok(_) => None,
+        match check_placeable(package(files).path()) {
+            Ok(()) => None,
             Err(ModuleFilesError::Repository { path }) => Some(path.display().to_string()),
             Err(error) => panic!("{error}"),
         }
@@ -207,12 +188,5 @@ mod tests {
             let refused = below(bytes, entries);
             assert!(matches!(refused, Err(ModuleFilesError::TooLarge { .. })));
         }
-        assert_eq!(placeable_size(root.path()).unwrap().whole, 8 + 3 * ENTRY_BYTES);
-    }
-
-    #[test]
-    fn directories_count_even_if_the_files_are_shared() {
-        let size = placeable_size(package(&["a/b/c"]).path()).unwrap();
-        assert_eq!(size.shared, 2 * ENTRY_BYTES + NAME_BYTES);
     }
 }

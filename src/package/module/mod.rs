@@ -16,7 +16,7 @@ mod zip;
 pub use archive::{ModuleLimits, unpack_module};
 pub use archive_error::ModuleArchiveError;
 pub use checksum::{ChecksumSource, ChecksumTextError, ModuleChecksum};
-pub use files::{ModuleFilesError, PlacedSize, are_within, package_size, placeable_size};
+pub use files::{ModuleFilesError, are_within, check_placeable, check_size};
 pub use format::{FormatChoice, ModuleFormat};
 pub use hash::{has_links, hash_of_module};
 pub use pack::{ModulePackError, digest_of_packed, pack_module};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex as StdMutex, PoisonError};
 
 use serde::Deserialize;
-use tokio::sync::{Mutex, OwnedMutexGuard};
+use tokio::sync::Mutex;
 use url::Url;
 
 use super::challenge::Challenge;
@@ -23,8 +23,6 @@ use crate::secret::{RedactedUrl, Secret};
 const TAGS_CAP: u64 = 8 << 20;
 /// Far more than any repository has.
 const MOST_NAMES: usize = 500_000;
-/// More need a [`LargeTurn`].
-const USUAL_NAMES: usize = 20_000;
 const LONGEST_TAG: usize = 128;
 /// No name of a repository is longer.
 const LONGEST_NAME: usize = 255;
@@ -40,7 +38,6 @@ pub struct OciRegistry {
     retry: RetryPolicy,
     logins: Arc<OciLogins>,
     keys: Arc<StdMutex<BTreeMap<OciRepository, Slot>>>,
-    large: Arc<Mutex<()>>,
 }
 
 /// What a registry has asked for, for one repository. Locked while it is asked for anew.
@@ -73,9 +70,6 @@ impl PulledManifest {
     }
 }
 
-/// Held while much is read, since many repositories may be large.
-pub type LargeTurn = Option<OwnedMutexGuard<()>>;
-
 /// A request to a registry.
 #[derive(Debug, Clone)]
 pub(super) struct Call<'a> {
@@ -90,7 +84,7 @@ pub(super) struct Call<'a> {
 
 impl OciRegistry {
     pub fn new(http: Client, retry: RetryPolicy, logins: Arc<OciLogins>) -> Self {
-        Self { http, retry, logins, keys: Arc::default(), large: Arc::default() }
+        Self { http, retry, logins, keys: Arc::default() }
     }
 
     /// The same registry for repositories chosen by `by`.
@@ -100,19 +94,8 @@ impl OciRegistry {
         Self { http: self.http.specified_by(by), keys, ..self.clone() }
     }
 
-    /// Waits until no other large repository is read.
-    pub async fn take_turn(&self, turn: &mut LargeTurn) {
-        if turn.is_none() {
-            *turn = Some(Arc::clone(&self.large).lock_owned().await);
-        }
-    }
-
     /// The tags of a repository; `None` if it does not exist.
-    pub async fn tags(
-        &self,
-        repository: &OciRepository,
-        turn: &mut LargeTurn,
-    ) -> Result<Option<Vec<String>>, OciError> {
+    pub async fn tags(&self, repository: &OciRepository) -> Result<Option<Vec<String>>, OciError> {
         let mut tags = Vec::new();
         let mut next = Some(url_of(repository, "tags/list?n=1000"));
         while tags.len() < MOST_NAMES {
@@ -120,9 +103,6 @@ impl OciRegistry {
                 return Ok(Some(tags));
             };
             let before = tags.len();
-            if before > USUAL_NAMES {
-                self.take_turn(turn).await;
-            }
             let answer = self.get(repository, url.clone(), TAGS_CAP).await?;
             match answer.status {
                 200 => {}
@@ -196,7 +176,7 @@ impl OciRegistry {
             404 => return Ok(None),
             _ => return Err(OciError::of_answer("to send a manifest", &answer)),
         }
-        let manifest = parse(&answer.body);
+        let manifest = OciManifest::parse(&answer.body);
         if let Err(error) = &manifest {
             log::info!("`{}` is not a valid manifest: {error}", RedactedUrl::of(&answer.final_url));
         }
@@ -443,15 +423,6 @@ impl OciRegistry {
             _ => Err(OciError::of_answer("to give a token", &answer)),
         }
     }
-}
-
-/// Parses one large manifest after the other, since that takes several times their size.
-fn parse(manifest: &[u8]) -> Result<Option<OciManifest>, JsonError> {
-    const USUAL: usize = 256 << 10;
-    static LARGE: StdMutex<()> = StdMutex::new(());
-    let is_large = manifest.len() > USUAL;
-    let _turn = is_large.then(|| LARGE.lock().unwrap_or_else(PoisonError::into_inner));
-    OciManifest::parse(manifest)
 }
 
 pub(super) fn with_key(mut url: Url, key: Option<&Key>) -> (Url, Option<&Secret>) {

@@ -39,14 +39,12 @@ pub(super) fn make_view(source: &GitSource, view: &RootedPath) -> Result<bool, M
             "check the path; for a worktree or submodule, name the directory that has its objects";
         return Err(ExitCode::NotFound.error(error).hint(hint).into());
     };
-    let repository =
-        disk::resolve_source(&repository).map_err(DiskError::on("read", &repository))?;
+    let repository = disk::real_path(&repository).map_err(DiskError::on("read", &repository))?;
     disk::create_dir_all(&view.join("objects"))?;
     for name in disk::file_names(&repository.join("objects"))? {
         // `info` is skipped, since it can include the objects of other repositories.
         let below = Path::new("objects").join(&name);
         if (name == "pack" || name.len() == 2) && is_dir(&repository.join(&below)) {
-            refuse_links_to_private_files(&repository.join(&below))?;
             disk::link_dir(&repository.join(&below), &view.join(&below))?;
         }
     }
@@ -62,13 +60,6 @@ pub(super) fn make_view(source: &GitSource, view: &RootedPath) -> Result<bool, M
     let is_sha256 = own.contains("objectformat=sha256");
     disk::write_atomically(&view.join("config"), settings(is_sha256).as_bytes())?;
     Ok(true)
-}
-
-fn refuse_links_to_private_files(dir: &Path) -> Result<(), DiskError> {
-    for (_, path) in disk::sorted_entries(dir)?.iter().filter(|(_, path)| path.is_symlink()) {
-        disk::resolve_source(path).map_err(DiskError::on("read", path))?;
-    }
-    Ok(())
 }
 
 /// Copies branches and tags, each of which is a file with a commit. Links are not followed, since

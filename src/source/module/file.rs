@@ -71,7 +71,7 @@ fn archive(
     if !path.is_file() {
         return Err(ModuleFetchError::NoLocal { path });
     }
-    let path = disk::resolve_source(&path).map_err(DiskError::on("read", &path))?;
+    let path = disk::real_path(&path).map_err(DiskError::on("read", &path))?;
     Ok(LocalContent::Archive(CheckedArchive { path, format, checksum }))
 }
 

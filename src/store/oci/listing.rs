@@ -14,7 +14,7 @@ use super::section::Section;
 use super::tree::{Freshness, OciTree, REQUESTS_AT_ONCE};
 use crate::address::{OciRepository, ProviderAddr, version_of_tag};
 use crate::hash::Sha256Digest;
-use crate::registry::{LargeTurn, OciError, PulledManifest};
+use crate::registry::{OciError, PulledManifest};
 use crate::version::Version;
 
 /// For the manifests of all repositories, as far as they are remembered.
@@ -22,9 +22,6 @@ const ROOM: u64 = 64 << 20;
 
 /// For those of one repository, with tens of thousands of packages.
 const ROOM_OF_ONE: u64 = 128 << 20;
-
-/// More need a [`LargeTurn`].
-const USUAL_ROOM: u64 = 8 << 20;
 
 #[derive(Debug, Default)]
 pub(super) struct State {
@@ -95,8 +92,7 @@ impl OciTree {
             }
             (state.now, std::mem::take(&mut state.doubted))
         };
-        let mut turn = LargeTurn::None;
-        let tags = self.registry.tags(repository, &mut turn).await?;
+        let tags = self.registry.tags(repository).await?;
         let exists = tags.is_some();
         let mut tags: BTreeSet<String> = tags.unwrap_or_default().into_iter().collect();
         let new: BTreeSet<String> = {
@@ -110,7 +106,7 @@ impl OciTree {
         };
         tags.retain(|tag| !new.contains(tag));
         let pull = async |tag: &String| self.registry.tagged(repository, tag).await;
-        let pulled = self.pull_all(repository, &mut turn, new, pull).await?;
+        let pulled = self.pull_all(repository, new, pull).await?;
         tags.extend(pulled.iter().map(|(tag, _)| tag.clone()));
         let untagged = {
             let mut sections = self.sections();
@@ -130,7 +126,7 @@ impl OciTree {
             }
         };
         let pull = async |digest: &Sha256Digest| self.registry.by_digest(repository, *digest).await;
-        let pulled = self.pull_all(repository, &mut turn, untagged, pull).await?;
+        let pulled = self.pull_all(repository, untagged, pull).await?;
         let mut sections = self.sections();
         let state = sections.entry(dir).or_default();
         state.known.untagged.extend(pulled);
@@ -140,36 +136,23 @@ impl OciTree {
     }
 
     /// Pulls several manifests at once. Fails if they need too much memory.
-    async fn pull_all<N: Ord + Clone>(
+    async fn pull_all<N>(
         &self,
         repository: &OciRepository,
-        turn: &mut LargeTurn,
-        mut names: BTreeSet<N>,
+        names: BTreeSet<N>,
         pull: impl AsyncFn(&N) -> Result<Option<PulledManifest>, OciError>,
     ) -> Result<Vec<(N, Arc<PulledManifest>)>, OciError> {
         let (mut pulled, mut taken) = (Vec::new(), 0);
-        loop {
-            let pull = async |name: N| Ok::<_, OciError>((pull(&name).await?, name));
-            let pulls = stream::iter(names.clone()).map(pull);
-            let mut pulls = Box::pin(pulls.buffer_unordered(REQUESTS_AT_ONCE));
-            while taken <= USUAL_ROOM || turn.is_some() {
-                let Some((found, name)) = pulls.try_next().await? else {
-                    break;
-                };
-                names.remove(&name);
-                taken += found.as_ref().map_or(0, PulledManifest::memory);
-                if taken > ROOM_OF_ONE {
-                    return Err(OciError::TooLarge { repository: repository.clone() });
-                }
-                pulled.extend(found.map(|found| (name, Arc::new(found))));
+        let pull = async |name: N| Ok::<_, OciError>((pull(&name).await?, name));
+        let mut pulls = Box::pin(stream::iter(names).map(pull).buffer_unordered(REQUESTS_AT_ONCE));
+        while let Some((found, name)) = pulls.try_next().await? {
+            taken += found.as_ref().map_or(0, PulledManifest::memory);
+            if taken > ROOM_OF_ONE {
+                return Err(OciError::TooLarge { repository: repository.clone() });
             }
-            if names.is_empty() {
-                return Ok(pulled);
-            }
-            // Those that have the turn may need the places of these requests.
-            drop(pulls);
-            self.registry.take_turn(turn).await;
+            pulled.extend(found.map(|found| (name, Arc::new(found))));
         }
+        Ok(pulled)
     }
 
     /// Notes what this process has stored under a tag.

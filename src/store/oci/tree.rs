@@ -23,7 +23,7 @@ use crate::document::{VersionDocument, WantedList};
 use crate::failure::with_causes;
 use crate::hash::Sha256Digest;
 use crate::http::Driver;
-use crate::registry::{LargeTurn, OciRegistry};
+use crate::registry::OciRegistry;
 use crate::store::MirrorLayout;
 use crate::store::wanted_lists::{LIST_CAP, WANTED_DIR};
 use crate::version::ModuleVersion;
@@ -167,8 +167,7 @@ impl OciTree {
         let Ok(repository) = self.repository(&Section::of(dir)) else {
             return false;
         };
-        let mut turn = LargeTurn::None;
-        let tags = self.driver.wait(self.registry.tags(&repository, &mut turn));
+        let tags = self.driver.wait(self.registry.tags(&repository));
         let is_version = |tag: &String| version_of_tag::<ModuleVersion>(tag).is_some();
         // The next step reports errors.
         tags.map_or(true, |tags| tags.iter().flatten().any(is_version))
