@@ -1,7 +1,6 @@
 //! Waiting for something that another process holds.
 
-use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::disk::on_blocking_pool;
 
@@ -10,39 +9,6 @@ pub(super) const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
 /// The number of checks before the user is informed, which take about a second.
 pub(super) const PATIENCE: usize = 20;
-
-/// How long the download of another process may make no progress.
-const STALL_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// Like [`when_free`], for what another process is downloading to `part`. Returns `None` once the
-/// download stalls, e.g. because that process is suspended.
-pub async fn when_downloaded<T, E, L>(
-    part: &Path,
-    look: impl Fn() -> L,
-    tell: impl FnOnce(),
-) -> Result<Option<T>, E>
-where
-    T: Send + 'static,
-    E: Send + 'static,
-    L: FnOnce() -> Result<Option<T>, E> + Send + 'static,
-{
-    tokio::select! {
-        found = when_free(look, tell) => found.map(Some),
-        () = until_stalled(part) => Ok(None),
-    }
-}
-
-/// Returns once the file `part` stops growing. While it does not exist, no download is running.
-async fn until_stalled(part: &Path) {
-    let (mut since, mut last) = (Instant::now(), None);
-    while since.elapsed() < STALL_TIMEOUT {
-        tokio::time::sleep(LOOK_AGAIN).await;
-        let size = part.symlink_metadata().ok().map(|found| found.len());
-        if size.is_none() || size != last {
-            (since, last) = (Instant::now(), size);
-        }
-    }
-}
 
 /// Calls `look` on the blocking pool until it finds something. Calls `tell` once if that takes
 /// longer than a second. Dropping the future ends the wait.

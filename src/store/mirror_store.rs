@@ -20,7 +20,6 @@ use crate::disk::{self, DiskError, FileLock, FileTree, LocalCopy, RootedPath, Te
 use crate::document::{JsonDocumentError, PackageId, Record, RecordReader, Verdict};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::package::{VerifiedPackage, h1_of_directory, inspect};
-use crate::store::archive_hashes::ArchiveHashes;
 use crate::store::mirror_binding::Binding;
 use crate::store::mirror_layout::Form;
 use crate::store::mirror_layout::check_version_name;
@@ -41,7 +40,6 @@ pub struct MirrorStore {
     pub(super) layout: MirrorLayout,
     pub(super) tree: Arc<dyn FileTree>,
     pub(super) rules: Arc<ProofRules>,
-    pub(super) hashes: ArchiveHashes,
     /// A temporary file in the mirror that shows other processes that this one is changing it. It exists
     /// from the first lock until the last clone of this value is dropped. Buckets have none.
     sign: Arc<Mutex<Option<TempFile>>>,
@@ -96,8 +94,8 @@ impl MirrorStore {
 
     /// Creates a store for the mirror in `tree`.
     pub fn in_tree(tree: Arc<dyn FileTree>) -> Self {
-        let (rules, hashes, sign) = Default::default();
-        Self { layout: MirrorLayout::new(""), tree, rules, hashes, sign }
+        let (rules, sign) = Default::default();
+        Self { layout: MirrorLayout::new(""), tree, rules, sign }
     }
 
     /// Sets the rules for judging the mirror's proofs.
@@ -276,7 +274,7 @@ impl MirrorStore {
                 false
             }
         };
-        let has_h1 = || self.hashes.h1_of(&archive, record.sha256).as_ref() == Some(&record.h1);
+        let has_h1 = || h1_if_valid(&archive).as_ref() == Some(&record.h1);
         Ok((is_proved && has_h1()).then_some(kept))
     }
 
@@ -422,7 +420,7 @@ impl MirrorStore {
             return Ok(Some(MirrorLock { _lock: None }));
         };
         file.dir().map_or(Ok(()), |dir| disk::create_dir_all(&dir))?;
-        let lock = FileLock::try_exclusive_among_users(&file)?;
+        let lock = FileLock::try_exclusive(&file)?;
         let mut sign = self.sign.lock().unwrap_or_else(PoisonError::into_inner);
         if lock.is_some() && sign.is_none() {
             *sign = Some(TempFile::create_beside(&file)?);
@@ -436,7 +434,7 @@ impl MirrorStore {
         let Some(file) = self.lock_file() else {
             return Ok(Some(MirrorPause { _lock: None }));
         };
-        let lock = match FileLock::try_exclusive_among_users(&file) {
+        let lock = match FileLock::try_exclusive(&file) {
             Ok(None) => return Ok(None),
             Ok(lock) => lock,
             Err(error) if error.is_forbidden() => None,
@@ -456,4 +454,10 @@ pub fn read_document<T>(
     let document = tree.read(path, DOCUMENT_CAP)?.map(|bytes| parse(&bytes));
     let place = || tree.place(path);
     document.transpose().map_err(|source| StoreError::Document { path: place(), source })
+}
+
+/// The `h1:` hash of an archive; `None` if the package is not valid. Blocks.
+pub(super) fn h1_if_valid(archive: &Path) -> Option<PackageHash> {
+    let h1 = crate::package::h1_of_zip(archive);
+    h1.inspect_err(|error| log::info!("{}: {error}", archive.display())).ok()
 }
