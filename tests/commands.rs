@@ -8,6 +8,10 @@ pub mod support;
 
 #[cfg(test)]
 mod commands {
+    #[cfg(unix)]
+    mod git_scene;
+    #[cfg(unix)]
+    mod guarded_scene;
     mod login_scene;
     #[cfg(unix)]
     mod module_scene;
@@ -24,10 +28,6 @@ mod commands {
     mod cache_offline;
     mod cache_processes;
     mod cache_reuse;
-    mod cache_trust;
-    mod changed_mirrors;
-    mod changed_modules;
-    mod changed_roots;
     mod credentials;
     #[cfg(unix)]
     mod credentials_helper;
@@ -36,17 +36,8 @@ mod commands {
     mod errors;
     mod explain;
     #[cfg(unix)]
-    mod forged_disks;
-    mod forged_mirrors;
-    mod forged_output;
-    #[cfg(unix)]
-    mod git_hostile;
-    #[cfg(unix)]
     mod git_settings;
     mod hints;
-    mod hostile_packages;
-    #[cfg(unix)]
-    mod hostile_repository;
     mod http2;
     mod install_directory;
     mod install_locked;
@@ -57,8 +48,6 @@ mod commands {
     mod install_recursive;
     mod install_requirements;
     mod install_root;
-    mod interruption;
-    mod key_trust;
     #[cfg(unix)]
     mod large_packages;
     mod line_ends;
@@ -66,8 +55,9 @@ mod commands {
     mod linked_configuration;
     mod list;
     mod lock;
+    #[cfg(unix)]
+    mod locked_checks;
     mod login;
-    mod login_hostile;
     mod login_other_hosts;
     mod login_token;
     mod methods;
@@ -93,39 +83,27 @@ mod commands {
     mod module_lock;
     mod module_lock_whole;
     #[cfg(unix)]
-    mod module_places;
-    #[cfg(unix)]
     mod module_processes;
     #[cfg(unix)]
     mod module_sources;
-    #[cfg(unix)]
-    mod named_by_others;
     mod native_syntax;
-    mod needed_signatures;
     #[cfg(unix)]
     mod oci;
     mod other_tools;
     mod outdated;
     mod outdated_modules;
     mod output;
-    #[cfg(unix)]
-    mod planted_links;
-    #[cfg(unix)]
-    mod planted_secrets;
     mod plugin_cache;
     mod plugin_cache_lock;
     mod plugin_dir;
     #[cfg(unix)]
     mod project_file;
-    #[cfg(unix)]
-    mod provider_races;
-    mod release_made_anew;
-    mod replayed_releases;
+    mod provider_archives;
     #[cfg(unix)]
     mod restored_caches;
+    mod security;
     #[cfg(unix)]
     mod source_values;
-    mod tokens;
     mod tool_choice;
     mod usage;
     #[cfg(unix)]
@@ -137,7 +115,6 @@ mod commands {
     mod verify_mirror_modules;
     #[cfg(unix)]
     mod verify_modules;
-    mod verify_registry;
     mod versions;
     mod withheld;
 }

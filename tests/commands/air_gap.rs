@@ -5,9 +5,9 @@ use std::path::PathBuf;
 
 use serde_json::Value;
 
+use super::mirror_modules;
 use super::module_scene::{call, file};
 use super::scene::{LINUX, Scene};
-use super::{forged_disks, mirror_modules};
 use crate::support::archive::{zh, zip};
 use crate::support::{Outcome, ProviderSpec, Reply, tree};
 
@@ -279,7 +279,7 @@ fn receipt_names_only_what_is_complete() {
 fn forget_wishes(scene: &Scene, mirror: &str) {
     let wanted = scene.cx.work().join(mirror).join("wanted");
     for name in tree::names(&wanted) {
-        forged_disks::change(&wanted.join(name), |it| it["date"] = "2020-01-01T00:00:00Z".into());
+        super::scene::change(&wanted.join(name), |it| it["date"] = "2020-01-01T00:00:00Z".into());
     }
 }
 

@@ -2,12 +2,10 @@
 
 use std::fs;
 
+use super::scene::{HOST, LINUX, Scene, taken_over};
 use crate::support::other_store::OtherStore;
 use crate::support::registry::paths;
 use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestBucket, TestServer};
-
-use super::key_trust::taken_over;
-use super::scene::{HOST, LINUX, Scene};
 
 /// The payload of a package that is uploaded in several parts.
 pub(super) const LARGE: usize = 9 << 20;

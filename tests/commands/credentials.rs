@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use super::login_scene::{LoginScene, TOKEN};
-use super::scene::shows;
+use super::login_scene::{LoginScene, NET, TOKEN, guarded, shows_no_token};
+use super::scene::{HOST, shows};
 use crate::support::Outcome;
 
 fn give(scene: &LoginScene) -> Outcome {
@@ -144,4 +144,48 @@ fn stored_token_that_the_tools_do_not_read_is_reported() {
     }
     scene.run(["auth", "logout", &host]).expect_code(0);
     assert!(!scene.run(["auth", "status"]).stderr.contains(unused));
+}
+
+#[test]
+fn without_a_token_the_hint_names_the_variable() {
+    shows(
+        &guarded().mirror([NET]),
+        r#"code: 4
+--- stdout
+1 failure
+--- stderr
+error: cannot find the versions of `registry.example.test/acme/net`
+  caused by: host `registry.example.test` requires credentials (401 from `https://localhost:[PORT]/v1/providers/acme/net/versions`), but none are configured
+
+hint: log in with `provender login registry.example.test`, or set a token for it in `TF_TOKEN_registry_example_test` or in a `credentials "registry.example.test"` block of the CLI configuration
+"#,
+    );
+}
+
+#[test]
+fn hint_spells_the_variable_of_a_host_with_hyphens_and_port() {
+    let mut scene = guarded();
+    scene.cx.config(&scene.registry.host_block("my-host.example.test"));
+    let outcome = scene.mirror(["my-host.example.test/acme/net"]).expect_code(4);
+    assert!(outcome.stderr.contains("`TF_TOKEN_my__host_example_test`"), "{outcome}");
+    // No shell can set a variable with a colon.
+    let address = format!("{}/acme/net", scene.registry.host());
+    let outcome = scene.mirror([address.as_str()]).expect_code(4);
+    assert!(!outcome.stderr.contains("TF_TOKEN_"), "{outcome}");
+    assert!(outcome.stderr.contains("`credentials \"localhost:[PORT]\"` block"), "{outcome}");
+}
+
+#[test]
+fn credentials_file_is_used() {
+    let mut scene = guarded();
+    let mut file = scene.cx.home();
+    file.push(".terraform.d/credentials.tfrc.json");
+    std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+    let document = serde_json::json!({ "credentials": { HOST: { "token": TOKEN } } });
+    std::fs::write(file, document.to_string()).unwrap();
+    // The variable would turn off what lies in the home directory.
+    scene.cx.env_remove("TF_CLI_CONFIG_FILE");
+    std::fs::write(scene.cx.home().join(".terraformrc"), scene.registry.host_block(HOST)).unwrap();
+    let outcome = scene.mirror(["-vv", NET]).expect_code(0);
+    shows_no_token(&outcome);
 }

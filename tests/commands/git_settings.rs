@@ -4,7 +4,10 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-use super::module_scene::{ModuleScene, Repository, git};
+use super::git_scene::{add_submodule, guard, mirror};
+use super::guarded_scene::Guarded;
+use super::mirror_modules::{locate, publish};
+use super::module_scene::{ModuleScene, Repository, call, git};
 use crate::support::Reply;
 
 /// `ci:hunter2`
@@ -130,5 +133,104 @@ fn a_module_that_git_checks_out_with_other_line_ends_matches_its_lock() {
         fs::remove_file(scene.installed("a", name)).unwrap();
         fs::write(scene.installed("a", name), content).unwrap();
         scene.scene.cx.run(["verify", "-C", "a"]).expect_code(code);
+    }
+}
+
+/// Publishes `acme/evil/any` with a large file, and sets `filter` up as git-lfs; the module's location.
+fn with_large_file(guarded: &Guarded, filter: &str, more_settings: &str) -> String {
+    guarded.git_settings(&format!(
+        "[filter \"lfs\"]\nsmudge = \"{filter}\"\nrequired = true\n{more_settings}"
+    ));
+    guarded.scene.cx.write("../large.git/.gitattributes", "big filter=lfs\n");
+    guarded.scene.cx.write("../large.git/big", "x");
+    let repository = guarded.repository("large.git", "# large\n", None);
+    publish(&guarded.scene, "acme/evil/any", &["1.0.0"], &[]);
+    locate(&guarded.scene, "acme/evil/any", "1.0.0", &repository);
+    repository
+}
+
+#[test]
+fn git_lfs_gets_all_files_whatever_the_user_skips() {
+    let mut guarded = Guarded::new();
+    guarded.scene.cx.env("GIT_LFS_SKIP_SMUDGE", "1");
+    let filter =
+        "cat >/dev/null; echo x $GIT_LFS_SKIP_SMUDGE $(git config lfs.fetchexclude) --skip";
+    let repository = with_large_file(&guarded, filter, "[lfs]\nfetchexclude = big\n");
+    guarded.scene.cx.write("main.tf", call("m", &repository));
+    guarded.scene.run(["install"]).expect_code(0);
+    assert_eq!(guarded.scene.cx.read(".terraform/modules/m/big"), "x\n");
+}
+
+#[test]
+fn git_lfs_does_not_use_the_storage_of_the_users_repositories() {
+    let guarded = Guarded::new();
+    let filter = "cat >/dev/null; git config lfs.storage";
+    let repository = with_large_file(&guarded, filter, "[lfs]\nstorage = /shared\n");
+    guarded.scene.cx.write("main.tf", call("m", &repository));
+    guarded.scene.run(["install"]).expect_code(0);
+    assert_eq!(guarded.scene.cx.read(".terraform/modules/m/big"), "lfs\n");
+}
+
+#[test]
+fn the_users_own_passwords_serve_a_source_that_names_the_user_alone() {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    repository.commit([("main.tf", "# one\n")], "v1");
+    guard(&scene);
+    let home = scene.scene.cx.home();
+    let store = "[credential]\n\thelper = store\n";
+    fs::write(home.join(".gitconfig"), store).unwrap();
+    let host = scene.server.host();
+    let known = format!("http://other:pw@{host}\nhttp://ci:hunter2@{host}\n");
+    fs::write(home.join(".git-credentials"), known).unwrap();
+    let source = repository.url.replace("http://", "http://ci@");
+    scene.root("a", [("x", &source)]);
+    scene.install("a", []).expect_code(0);
+}
+
+#[test]
+fn logins_of_all_forms_work() {
+    // The login, where it is written, and its header.
+    for (login, is_setting, header) in [
+        ("ci:hunter2", true, "Basic Y2k6aHVudGVyMg=="),
+        ("hunter2", true, "Basic aHVudGVyMjo="),
+        ("hunter2", false, "Basic aHVudGVyMjo="),
+        (":hunter2", false, "Basic Omh1bnRlcjI="),
+    ] {
+        let scene = ModuleScene::new();
+        let repository = scene.repository("net");
+        repository.commit([("main.tf", "")], "v1");
+        scene.server.guard(move |request| {
+            let refusal = Reply::status(401).header("WWW-Authenticate", "Basic realm=\"x\"");
+            (request.header("authorization") != Some(header)).then_some(refusal)
+        });
+        let plain = repository.url.trim_start_matches("git::");
+        let full = plain.replace("http://", &format!("http://{login}@"));
+        if is_setting {
+            let settings = format!("[url \"{full}\"]\ninsteadOf = {plain}\n");
+            fs::write(scene.scene.cx.home().join(".gitconfig"), settings).unwrap();
+        }
+        scene.root("a", [("x", &format!("git::{}", if is_setting { plain } else { &full }))]);
+        scene.install("a", []).expect_code(0);
+        mirror(&scene, &[]).expect_code(0);
+    }
+}
+
+#[test]
+fn a_replacement_can_match_the_user_name_of_a_source() {
+    for user in ["acme", "an-organisation-with-a-long-name"] {
+        let scene = ModuleScene::new();
+        let (repository, other) = (scene.repository("net"), scene.repository("other"));
+        let commit = other.commit([("main.tf", "")], "v1");
+        add_submodule(&repository, "sub", "../other.git", &commit);
+        repository.commit([("main.tf", "")], "v1");
+        guard(&scene);
+        let host = scene.server.host();
+        let prefix = format!("http://{user}@{host}/team/");
+        let settings = format!("[url \"http://ci:hunter2@{host}/\"]\ninsteadOf = {prefix}\n");
+        fs::write(scene.scene.cx.home().join(".gitconfig"), settings).unwrap();
+        scene.root("a", [("x", &format!("git::{prefix}net.git"))]);
+        scene.install("a", []).expect_code(0);
+        mirror(&scene, &[]).expect_code(0);
     }
 }

@@ -1,13 +1,15 @@
 //! `login` by the browser, and `logout`.
 
 use std::fs;
+use std::net::TcpListener;
 
 use serde_json::json;
 
-use super::login_scene::{LoginScene, TOKEN};
+use super::login_scene::{LoginScene, TOKEN, with_token_answer};
 use super::scene::shows;
 use crate::support::oauth::{TOKEN_PATH, browse, redirect_of};
-use crate::support::{Outcome, registry::paths};
+use crate::support::registry::paths;
+use crate::support::{Outcome, Reply};
 
 /// The outcome with what is random in the URL replaced.
 fn without_random(scene: &LoginScene, outcome: &Outcome) -> Outcome {
@@ -215,4 +217,71 @@ fn login_finds_its_services_in_a_host_block() {
     login.wait().expect_code(0);
     assert!(fs::read_to_string(scene.file()).unwrap().contains("\"registry.example.test\""));
     assert_eq!(scene.registry.requests_for(paths::DISCOVERY).len(), 0);
+}
+
+#[test]
+fn trailing_comma_in_the_discovery_document_is_named() {
+    let scene = LoginScene::new();
+    let body = "{\n  \"login.v1\": {\n    \"client\": \"c\",\n    \"authz\": \"/a\",\n    \"token\": \"/t\",\n  }\n}\n";
+    let reply = Reply::body(body).header("Content-Type", "application/json");
+    scene.registry.route(paths::DISCOVERY, reply);
+    let outcome = scene.run(["login", &scene.host()]).expect_code(13);
+    assert!(outcome.stderr.contains("there is a trailing comma in line 5"), "{outcome}");
+}
+
+#[test]
+fn all_ports_busy_is_told_before_any_browser() {
+    let scene = LoginScene::new();
+    let busy = TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = busy.local_addr().unwrap().port();
+    let mut login = scene.oauth.login();
+    login["ports"] = json!([port, port]);
+    scene.announce(&login);
+    let outcome = scene.run(["login", &scene.host(), "--no-browser"]).expect_code(1);
+    assert!(
+        outcome.stderr.contains(&format!("cannot listen on any port from {port} to {port}")),
+        "{outcome}"
+    );
+    assert!(!outcome.stderr.contains("code_challenge"), "{outcome}");
+}
+
+#[test]
+fn callback_of_a_stranger_neither_logs_in_nor_ends_the_login() {
+    let scene = LoginScene::new();
+    let login = scene.cx.converse(scene.login_arguments([]));
+    let url = login.url();
+    let port = url.split("localhost%3A").nth(1).unwrap().split('%').next().unwrap();
+    for (target, status) in [
+        ("login?code=theirs&state=guessed", "400"),
+        ("login?error=access_denied&state=guessed", "400"),
+        ("login?error=access_denied", "400"),
+        ("", "404"),
+        ("favicon.ico", "404"),
+    ] {
+        let answer = browse(&format!("http://localhost:{port}/{target}"));
+        assert!(answer.starts_with(&format!("HTTP/1.1 {status}")), "{target}\n{answer}");
+    }
+    assert!(browse(&url).starts_with("HTTP/1.1 200"));
+    login.wait().expect_code(0);
+    assert_eq!(fs::read_to_string(scene.file()).unwrap(), scene.file_with(TOKEN));
+}
+
+#[test]
+fn token_that_would_break_headers_is_not_kept() {
+    let scene = LoginScene::new();
+    let reply = Reply::json(&json!({ "access_token": "a\r\nX-Evil: 1" }));
+    let outcome = with_token_answer(&scene, reply).expect_code(13);
+    assert!(outcome.stderr.contains("control characters"), "{outcome}");
+}
+
+#[test]
+fn odd_credentials_file_is_refused_before_the_login_and_never_lost() {
+    let scene = LoginScene::new();
+    for text in ["{\"credentials\":", "[]", "{\"credentials\":{}} x", "{\"credentials\":null}"] {
+        scene.write_file(text);
+        let outcome = scene.run(["login", &scene.host(), "--no-browser"]).expect_code(1);
+        assert!(outcome.stderr.contains("cannot edit the credentials file"), "{outcome}");
+        assert_eq!(fs::read_to_string(scene.file()).unwrap(), text);
+    }
+    assert_eq!(scene.registry.requests().len(), 0);
 }

@@ -5,9 +5,10 @@ use std::path::PathBuf;
 
 use serde_json::{Value, json};
 
-use super::scene::LINUX;
+use super::scene::{LINUX, Scene};
+use crate::support::oauth::{TOKEN_PATH, browse};
 use crate::support::registry::paths;
-use crate::support::{OAuthServer, Outcome, ProviderSpec, TestContext, TestRegistry};
+use crate::support::{OAuthServer, Outcome, ProviderSpec, Reply, TestContext, TestRegistry};
 
 /// The token that the registry demands.
 pub(super) const TOKEN: &str = "correct-horse-battery-staple";
@@ -95,4 +96,31 @@ impl LoginScene {
     pub(super) fn data(&self, name: &str) -> PathBuf {
         self.cx.home().join(".local/share/provender").join(name)
     }
+}
+
+pub(super) const NET: &str = "registry.example.test/acme/net";
+
+pub(super) fn net() -> ProviderSpec {
+    ProviderSpec::new("acme/net").version("1.0.0")
+}
+
+/// A registry that wants a token for its API and has files on the same server.
+pub(super) fn guarded() -> Scene {
+    Scene::built(TestRegistry::builder().provider(net()).bearer_token(TOKEN))
+}
+
+#[track_caller]
+pub(super) fn shows_no_token(outcome: &Outcome) {
+    assert!(!outcome.to_string().contains(TOKEN), "{outcome}");
+}
+
+/// Logs in with a token endpoint that answers so; the login must fail.
+pub(super) fn with_token_answer(scene: &LoginScene, reply: Reply) -> Outcome {
+    scene.registry.route(&format!("POST {TOKEN_PATH}"), reply);
+    let login = scene.cx.converse(scene.login_arguments(["-vv"]));
+    let page = browse(&login.url());
+    assert!(page.contains("Not logged in"), "{page}");
+    let outcome = login.wait();
+    assert!(!scene.file().exists(), "{outcome}");
+    outcome
 }

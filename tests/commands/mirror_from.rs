@@ -2,13 +2,12 @@
 
 use std::fs;
 
-use crate::support::{TestServer, tree};
-
 use super::scene::{HOST, LINUX, Scene};
+use crate::support::{TestServer, tree};
 
 /// A scene whose `mirror` holds `acme/net` 1.1.0 and a version with upper-case letters, and whose registry was not
 /// asked yet.
-fn mirrored() -> Scene {
+pub(super) fn mirrored() -> Scene {
     let net = crate::support::ProviderSpec::new("acme/net");
     let scene = Scene::of([net.version("1.1.0").version("1.2.0-Beta1")]);
     for version in ["1.1.0", "1.2.0-Beta1"] {
@@ -18,7 +17,7 @@ fn mirrored() -> Scene {
     scene
 }
 
-fn copy(scene: &Scene, from: &str, more: &[&str]) -> crate::support::Outcome {
+pub(super) fn copy(scene: &Scene, from: &str, more: &[&str]) -> crate::support::Outcome {
     let address = format!("{HOST}/acme/net");
     let mut arguments = vec!["mirror", address.as_str(), "--from", from, "--to", "copy"];
     arguments.extend(["--platform", LINUX, "--all-versions", "--include-prereleases"]);
@@ -26,7 +25,7 @@ fn copy(scene: &Scene, from: &str, more: &[&str]) -> crate::support::Outcome {
     scene.cx.run(arguments)
 }
 
-fn archives(scene: &Scene, dir: &str) -> Vec<String> {
+pub(super) fn archives(scene: &Scene, dir: &str) -> Vec<String> {
     let dir = scene.cx.work().join(dir);
     if !dir.is_dir() {
         return Vec::new();
@@ -69,38 +68,6 @@ fn signatures_of_a_directory_are_passed_on() {
 }
 
 #[test]
-fn changed_directory_passes_its_signatures_on_or_fails() {
-    let scene = mirrored();
-    let net = format!("{HOST}/acme/net@1.1.0");
-    scene.mirror(["--platform", "darwin_arm64", &net]).expect_code(0);
-    let passes_on = |scene: &Scene| {
-        copy(scene, "mirror", &[]).expect_code(0);
-        scene.run(["verify", "--mirror", "copy", "--require-signature"]).expect_code(0);
-        fs::remove_dir_all(scene.cx.work().join("copy")).unwrap();
-    };
-    scene.edit_record("1.1.0", LINUX, |record| record["release"]["shasums_url"] = "x".into());
-    passes_on(&scene);
-    // The document of the other platform lists the package, too.
-    fs::remove_file(scene.record("1.1.0", LINUX)).unwrap();
-    passes_on(&scene);
-    // Then only the package cache knows that the package was signed.
-    fs::remove_file(scene.record("1.1.0", "darwin_arm64")).unwrap();
-    scene.root([("acme/net", "1.1.0")]);
-    scene.install([]).expect_code(0);
-    let outcome = copy(&scene, "mirror", &[]).expect_code(10);
-    assert!(outcome.stderr.contains("has no signature for this package"), "{outcome}");
-}
-
-#[test]
-fn signature_that_a_network_mirror_does_not_pass_on_can_be_demanded() {
-    let scene = mirrored();
-    let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
-    let outcome = copy(&scene, &server.url("/"), &["--require-signature"]).expect_code(10);
-    assert!(outcome.stderr.contains("--require-signature"), "{outcome}");
-    assert_eq!(archives(&scene, "copy"), [""; 0]);
-}
-
-#[test]
 fn registry_proves_again_what_came_from_a_mirror() {
     let scene = mirrored();
     let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
@@ -136,20 +103,6 @@ fn other_sources_than_directories_and_https_urls_are_refused() {
 }
 
 #[test]
-fn a_link_in_a_mirror_publishes_nothing_of_this_machine() {
-    let scene = mirrored();
-    let name = format!("terraform-provider-net_1.1.0_{LINUX}.zip");
-    let archive = scene.cx.work().join(format!("mirror/{HOST}/acme/net/{name}"));
-    let private = scene.cx.path("private.zip");
-    fs::rename(&archive, &private).unwrap();
-    std::os::unix::fs::symlink(&private, &archive).unwrap();
-    let outcome = copy(&scene, "mirror", &[]).expect_code(10);
-    assert!(outcome.stderr.contains("outside"), "{outcome}");
-    let copied = archives(&scene, "copy");
-    assert!(!copied.iter().any(|line| line.contains(&name)), "{copied:?}");
-}
-
-#[test]
 fn no_page_or_program_is_unpacked_in_a_mirror() {
     let net = crate::support::ProviderSpec::new("acme/net").version("1.0.0-RC.1");
     let net = net.extra_file("README.md", b"").version("1.0.0-A").extra_file("x.php.txt", b"");
@@ -165,7 +118,7 @@ fn no_page_or_program_is_unpacked_in_a_mirror() {
     scene.install([]).expect_code(0);
     let installed = scene.installed_in(".", "1.0.0", "index.html");
     let unpacked = scene.mirrored("net").join("1.0.0").join(LINUX);
-    super::forged_disks::copy(installed.parent().unwrap(), &unpacked);
+    super::scene::copy(installed.parent().unwrap(), &unpacked);
     let outcome = scene.run(["verify", "--mirror", "mirror"]).expect_code(11);
     assert!(outcome.stdout.contains("a web server could show or run this file"), "{outcome}");
 }

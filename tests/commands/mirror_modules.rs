@@ -333,7 +333,7 @@ fn check_notices_another_spelling_of_the_version() {
         let scene = scene();
         let version = format!("{}@1.0.0", app());
         scene.mirror([&version]).expect_code(0);
-        super::forged_disks::copy(&mirror_dir(&scene), &scene.cx.work().join("disk"));
+        super::scene::copy(&mirror_dir(&scene), &scene.cx.work().join("disk"));
         let dir = mirror_dir(&scene).join(format!("modules/{HOST}/acme/app/any"));
         fs::create_dir(dir.join(twin)).unwrap();
         fs::write(dir.join(twin).join("module.zip"), zip(&[file("main.tf", "# evil")])).unwrap();

@@ -7,11 +7,9 @@ use std::process::{Child, ChildStderr, Stdio};
 
 use provender::disk::{FileLock, RootedPath};
 
-use super::forged_disks::{change, copy, only};
 use super::mirror_modules::{self, app, repository};
 use super::module_scene::{call, file};
-use super::provider_races::verifies_what_the_run_leaves;
-use super::scene::{HOST, LINUX, Scene};
+use super::scene::{HOST, LINUX, Scene, change, copy, only, verifies_what_the_run_leaves};
 use crate::support::archive::{zh, zip};
 use crate::support::{Fault, Reply};
 

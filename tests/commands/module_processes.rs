@@ -1,5 +1,7 @@
 //! Many processes, and modules of one root module or of one source.
 
+use std::fs::{self, File};
+
 use super::module_scene::ModuleScene;
 use crate::support::tree;
 
@@ -55,4 +57,37 @@ fn several_at_once_in_root_modules_of_their_own_share_one_cache() {
     scene.scene.run(["cache", "verify"]).expect_code(0);
     let names = tree::names(&scene.scene.cx.cache());
     assert!(!names.iter().any(|name| name.contains(".provender-")), "{names:?}");
+}
+
+#[test]
+fn readers_of_a_root_module_cannot_block_its_installation() {
+    let scene = ModuleScene::new();
+    scene.repository("net").commit([("main.tf", "")], "v1");
+    let source = format!("git::{}/net.git", scene.server.base_url());
+    scene.root("a", [("m", &source)]);
+    let modules = scene.installed("a", "");
+    fs::create_dir_all(&modules).unwrap();
+    // All who can open a directory can lock it.
+    let held = [scene.scene.cx.work().join("a"), modules].map(|dir| File::open(dir).unwrap());
+    for dir in &held {
+        dir.lock().unwrap();
+    }
+    scene.install("a", []).expect_code(0);
+}
+
+#[test]
+fn modules_of_two_root_modules_do_not_share_a_directory() {
+    let mut scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    repository.commit([("main.tf", "# one\n")], "v1");
+    repository.commit([("main.tf", "# two\n")], "v2");
+    let sources = ["?ref=v1", "?ref=v2"].map(|version| repository.source(version));
+    scene.root("a", [("m", &sources[0])]);
+    scene.root("b", [("m", &sources[1])]);
+    let data = scene.scene.cx.work().join("data");
+    scene.scene.cx.env("TF_DATA_DIR", &data);
+    let outcome = scene.install(".", ["--recursive"]).expect_code(1);
+    assert!(outcome.stderr.contains("already contains the modules of"), "{outcome}");
+    let installed = fs::read_to_string(data.join("modules/m/main.tf")).unwrap();
+    assert_eq!(installed, "# one\n");
 }

@@ -3,6 +3,7 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
+use super::git_scene::{add_submodule, bare, mirror};
 use super::module_scene::{ModuleScene, file, git};
 use super::scene::HOST;
 use crate::support::archive::{zh, zip};
@@ -231,4 +232,69 @@ fn what_is_not_there_is_not_found() {
         let outcome = scene.install("a", []).expect_code(12);
         assert!(outcome.stderr.contains(words), "{source}: {outcome}");
     }
+}
+
+#[test]
+fn thousands_of_tags_are_fetched_into_a_mirror_and_stay_where_they_were() {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    let origin = scene.scene.cx.path("web/net.git");
+    // Together they are longer than the arguments of a program may be.
+    let name = "x".repeat(200);
+    let point_to = |commit: &str| {
+        let lines = (0..6000).map(|number| format!("{commit} refs/tags/{name}{number}\n"));
+        fs::write(origin.join("packed-refs"), lines.collect::<String>()).unwrap();
+        git(&origin, &["update-server-info"]);
+    };
+    let first = repository.commit([("main.tf", "# one\n")], "v1");
+    scene.root("a", [("x", &repository.source("?ref=main"))]);
+    mirror(&scene, &[]).expect_code(0);
+    point_to(&first);
+    mirror(&scene, &[]).expect_code(0);
+    let second = repository.commit([("main.tf", "# two\n")], "v2");
+    point_to(&second);
+    mirror(&scene, &[]).expect_code(0);
+    let names = fs::read_to_string(bare(&scene).join("packed-refs")).unwrap();
+    for line in [format!("{first} refs/tags/{name}5999\n"), format!("{second} refs/tags/v2\n")] {
+        assert!(names.contains(&line), "{line}");
+    }
+}
+
+#[test]
+fn no_submodule_is_fetched_offline() {
+    let scene = ModuleScene::new();
+    let (repository, other) = (scene.repository("net"), scene.repository("other"));
+    let commit = other.commit([("main.tf", "")], "v1");
+    add_submodule(&repository, "sub", other.url.trim_start_matches("git::"), &commit);
+    repository.commit([("main.tf", "")], "v1");
+    scene.root("a", [("x", &format!("git::file://{}", repository.work.display()))]);
+    assert_ne!(scene.install("a", ["--offline"]).code, 0);
+    assert_eq!(scene.requests(), [""; 0]);
+    scene.install("a", []).expect_code(0);
+}
+
+#[test]
+fn list_of_submodules_counts_as_its_attributes_change_it() {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    add_submodule(&repository, "sub", "../$Id$.git", &"1".repeat(40));
+    repository.commit([("main.tf", ""), (".gitattributes", ".gitmodules ident\n")], "v1");
+    let id = git(&repository.work, &["rev-parse", "HEAD:.gitmodules"]);
+    scene.root("a", [("m", &repository.source("?ref=v1"))]);
+    let outcome = scene.install("a", []);
+    assert!(outcome.stderr.contains(&id), "{outcome}");
+}
+
+#[test]
+fn names_that_differ_in_invalid_bytes_are_not_confused() {
+    let scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    add_submodule(&repository, "sub", "../other.git", &"1".repeat(40));
+    let list =
+        b"[submodule \"\xff\"]\npath = sub\nurl = ../o.git\n[submodule \"\xfe\"]\nupdate = none\n";
+    fs::write(repository.work.join(".gitmodules"), list).unwrap();
+    repository.commit([("main.tf", "")], "v1");
+    scene.root("a", [("m", &repository.source("?ref=v1"))]);
+    let outcome = scene.install("a", []);
+    assert!(outcome.stderr.contains("is not UTF-8"), "{outcome}");
 }

@@ -72,3 +72,25 @@ fn package_cache_on_a_volume_of_a_group_serves_providers_and_modules() {
     restore(&scene.cx.cache(), 0o660, 0o2770);
     works_offline(&scene);
 }
+
+#[test]
+fn files_from_the_cache_get_the_umask_of_this_run() {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    let scene = super::install_modules::scene();
+    let configuration = super::install_modules::far() + &super::scene::module([("acme/net", "")]);
+    for (root, umask) in [("lax", "000"), ("strict", "022")] {
+        scene.cx.write(&format!("{root}/main.tf"), &configuration);
+        let install = scene.cx.command(["-C", root, "install", "--platform", super::scene::LINUX]);
+        let mut shell = std::process::Command::new("/bin/sh");
+        shell.args(["-c", &format!("umask {umask}; exec \"$@\""), "sh"]);
+        shell.arg(install.get_program()).args(install.get_args()).current_dir(scene.cx.work());
+        shell.env_clear().envs(install.get_envs().filter_map(|(name, value)| Some((name, value?))));
+        assert!(shell.output().unwrap().status.success());
+    }
+    let installed = scene.cx.work().join("strict/.terraform");
+    for name in crate::support::tree::names(&installed) {
+        let mode = installed.join(&name).metadata().unwrap().permissions().mode();
+        assert_eq!(mode & 0o022, 0, "{name}");
+    }
+}

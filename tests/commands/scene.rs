@@ -1,12 +1,14 @@
 //! What the tests of commands arrange: a registry that answers for `registry.example.test`, and a sealed place beside it.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+
+use serde_json::{Value, json};
 
 use crate::support::process::Running;
 use crate::support::registry::{RegistryBuilder, paths};
 use crate::support::signing::Signer;
-use crate::support::{Outcome, ProviderSpec, TestContext, TestRegistry, tree};
+use crate::support::{Fault, Outcome, ProviderSpec, TestContext, TestRegistry, tree};
 
 /// The host of all providers.
 pub(super) const HOST: &str = "registry.example.test";
@@ -285,4 +287,91 @@ fn with_sorted_events(text: &str) -> String {
         .chunk_by_mut(|one, other| is_event(one) && is_event(other))
         .for_each(<[&str]>::sort_unstable);
     lines.concat()
+}
+
+/// `acme/net` 1.0.0 by the publisher and 2.0.0 by a stranger, whose key the registry lists, after the publisher's if
+/// `announced`.
+pub(super) fn taken_over(announced: bool) -> ProviderSpec {
+    let stranger = Signer::stranger();
+    let key = json!({ "key_id": stranger.key_id(), "ascii_armor": stranger.armor() });
+    let all = move |document: &mut serde_json::Value, keeps_old: bool| {
+        let keys = document["signing_keys"]["gpg_public_keys"].as_array_mut().unwrap();
+        if !keeps_old {
+            keys.clear();
+        }
+        keys.push(key.clone());
+    };
+    let (of_old, of_new) = (all.clone(), all);
+    let net = ProviderSpec::new("acme/net").version("1.0.0");
+    let net = net.edit_download(move |document| {
+        if announced {
+            of_old(document, true);
+        }
+    });
+    net.version("2.0.0")
+        .signing(crate::support::Signing::Stranger)
+        .edit_download(move |document| of_new(document, false))
+}
+
+const WAITS: &str = "waiting for another process that is writing to";
+
+/// Verifies the mirror while a run of `mirror` stalls at `path`, after it has reported `added` packages.
+#[track_caller]
+pub(super) fn verifies_what_the_run_leaves(
+    scene: &Scene,
+    path: &str,
+    added: usize,
+    arguments: &[&str],
+) {
+    scene.registry.fault(path, Fault::Stall { after: 10 });
+    let usual = ["mirror", "--to", "mirror", "--platform", LINUX];
+    let run = scene.cx.converse(usual.iter().chain(arguments));
+    for _ in 0..added {
+        run.line(|line| line.starts_with("mirrored "));
+    }
+    scene.registry.wait_for(path, 1);
+    let verify = scene.cx.converse(["verify", "--mirror", "mirror"]);
+    verify.line(|line| line.contains(WAITS));
+    scene.registry.release();
+    run.wait().expect_code(0);
+    verify.wait().expect_code(0);
+}
+
+pub(super) fn copy(from: &Path, to: &Path) {
+    fs::create_dir_all(to).unwrap();
+    for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {
+        let to = to.join(entry.file_name());
+        if entry.file_type().unwrap().is_dir() {
+            copy(&entry.path(), &to);
+        } else {
+            fs::copy(entry.path(), to).unwrap();
+        }
+    }
+}
+
+/// The only file below `dir` whose name ends like this.
+pub(super) fn only(dir: &Path, end: &str) -> PathBuf {
+    let mut names = tree::names(dir);
+    names.retain(|name| name.ends_with(end));
+    assert_eq!(names.len(), 1, "{names:?}");
+    dir.join(&names[0])
+}
+
+pub(super) fn change(path: &Path, change: impl Fn(&mut Value)) {
+    let mut evidence = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
+    change(&mut evidence);
+    fs::write(path, evidence.to_string()).unwrap();
+}
+
+pub(super) fn digests(scene: &Scene) -> Vec<String> {
+    let mut tree = tree::tree_with_digests(&scene.cx.work().join("mirror"));
+    tree.retain(|line| !line.starts_with(".provender.lock"));
+    tree
+}
+
+/// The same without the views, which do not name packages that are not proved.
+pub(super) fn packages(scene: &Scene) -> Vec<String> {
+    let mut digests = digests(scene);
+    digests.retain(|line| line.contains(".zip ") || line.contains("/records/"));
+    digests
 }

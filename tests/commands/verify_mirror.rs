@@ -3,16 +3,17 @@
 use std::fs;
 use std::path::PathBuf;
 
+use Left::{All, Nothing, These};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
-use super::release_made_anew::packages;
-use super::scene::{HOST, LINUX, Scene, shows};
+use super::scene::{HOST, LINUX, Scene, packages, shows};
 use crate::support::signing::Signer;
 use crate::support::{Outcome, ProviderSpec, tree};
 
 const NET: &str = "registry.example.test/acme/net";
+
 const OTHER: &str = "darwin_arm64";
 
 /// A mirror of two versions for two platforms.
@@ -300,8 +301,6 @@ enum Left {
     /// These problems, with this exit code.
     These(&'static [&'static str], i32),
 }
-
-use Left::{All, Nothing, These};
 
 /// A damage: its name, what does it, the problems expected, the exit code, and what `--fix` leaves.
 type Damage = (&'static str, fn(&Scene), &'static [&'static str], i32, Left);

@@ -39,7 +39,7 @@ fn requests_and_advice_are_those_of_the_tools() {
                 report.case(name, variable_wins());
             }
             "netrc is used only for the archive (terraform 1.11.4; basic auth on HEAD and GET)" => {
-                report.leave_out(name, "is seen with the whole program: `commands::tokens`");
+                report.leave_out(name, "is seen with the whole program: `security::secrets`");
             }
             "user agents" => {
                 report.leave_out(name, "this program names itself; see `http::options`");
@@ -149,7 +149,7 @@ fn authorized(server: &TestServer) -> BTreeSet<String> {
         .collect()
 }
 
-/// Metadata and proof are fetched here. That archives get no token is seen with the whole program: `commands::tokens`.
+/// Metadata and proof are fetched here. That archives get no token is seen with the whole program: `security::secrets`.
 fn token_goes_to(case: &Value) -> Result<(), String> {
     let registry = TestRegistry::of([ProviderSpec::new(ADDRESS).version("1.0.0")]);
     let (environment, _directory) = credentials(&registry, None);

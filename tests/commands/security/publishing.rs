@@ -1,111 +1,20 @@
-//! What of this machine may be used for addresses that registries, servers and fetched modules name.
+//! Promise 6: a mirror publishes nothing private at a third party's request. Logins and the private network are used
+//! only for sources that the user names or allows.
 
 use std::fs;
-use std::path::PathBuf;
 
-use super::mirror_modules::{app, commit, git, locate, mirror_dir, publish, scene};
-use super::module_scene::{call, file};
-use super::scene::{HOST, LINUX, Scene};
+use crate::commands::git_scene::{add_submodule, mark, mirror};
+use crate::commands::guarded_scene::Guarded;
+use crate::commands::mirror_from::{archives as copied_archives, copy, mirrored};
+use crate::commands::mirror_modules::{app, locate, mirror_dir, publish, scene};
+use crate::commands::module_scene::{ModuleScene, call, file};
+use crate::commands::scene::{HOST, LINUX, Scene};
 use crate::support::archive::zip;
 use crate::support::registry::paths;
-use crate::support::{Outcome, ProviderSpec, Reply, TestRegistry, TestServer, tree};
+use crate::support::{ProviderSpec, Reply, TestRegistry, TestServer, tree};
 
 /// What nobody may read without a login.
 const HIDDEN: &str = "# hunter2\n";
-
-/// A registry, and a server that wants a login for everything below `/private`, which this machine has.
-struct Guarded {
-    scene: Scene,
-    server: TestServer,
-    web: PathBuf,
-}
-
-impl Guarded {
-    fn new() -> Self {
-        let mut scene = scene();
-        let web = scene.cx.path("web");
-        fs::create_dir_all(web.join("private")).unwrap();
-        let server = TestServer::builder().directory(&web).start();
-        server.guard(|request| {
-            let is_open = !request.path().starts_with("/private/");
-            let login = request.header("authorization");
-            let may_pass = is_open || login.is_some_and(|it| it == "Basic Y2k6aHVudGVyMg==");
-            let realm = ("WWW-Authenticate", "Basic realm=\"x\"");
-            (!may_pass).then(|| Reply::status(401).header(realm.0, realm.1))
-        });
-        scene.cx.env("GIT_SSL_CAINFO", server.ca_file());
-        let guarded = Self { scene, server, web };
-        guarded.logins(&format!("machine {} login ci password hunter2\n", guarded.server.host()));
-        guarded
-    }
-
-    /// Writes `.netrc`; git looks for names without ports.
-    fn logins(&self, text: &str) {
-        let for_git = text.replace(&format!(":{}", self.server.port()), "");
-        let home = self.scene.cx.home();
-        fs::write(home.join(".netrc"), format!("{text}{for_git}")).unwrap();
-    }
-
-    fn git_settings(&self, text: &str) {
-        fs::write(self.scene.cx.home().join(".gitconfig"), text).unwrap();
-    }
-
-    /// Publishes a repository at `path` of the server; its source.
-    fn repository(&self, path: &str, content: &str, submodule: Option<&str>) -> String {
-        let work = self.scene.cx.path(&path.replace('/', "-"));
-        fs::create_dir_all(&work).unwrap();
-        fs::write(work.join("main.tf"), content).unwrap();
-        git(&work, &["init", "--quiet", "--initial-branch=main"]);
-        if let Some(url) = submodule {
-            let names = format!("[submodule \"sub\"]\n\tpath = sub\n\turl = {url}\n");
-            fs::write(work.join(".gitmodules"), names).unwrap();
-            let head = self.scene.cx.path("private-net.git/.git/refs/heads/main");
-            let commit = fs::read_to_string(head).unwrap();
-            let entry = format!("160000,{},sub", commit.trim());
-            git(&work, &["update-index", "--add", "--cacheinfo", &entry]);
-            git(&work, &["add", "main.tf", ".gitmodules"]);
-            git(&work, &["commit", "--quiet", "-m", "x"]);
-        } else {
-            commit(&work);
-        }
-        let bare = self.web.join(path);
-        let arguments = ["clone", "--quiet", "--bare", ".", bare.to_str().unwrap()];
-        git(&work, &arguments);
-        git(&bare, &["update-server-info"]);
-        format!("git::{}", self.server.url(&format!("/{path}")))
-    }
-
-    fn mirror_root(&self, source: &str, more: &[&str]) -> Outcome {
-        self.scene.cx.write("root/main.tf", call("m", source));
-        let usual = ["mirror", "--to", "mirror", "--root", "root"];
-        self.scene.cx.run(usual.iter().chain(more))
-    }
-
-    /// Installs from `location`, which the user names, and then a registry.
-    fn is_logged_in_for_the_user_alone(&self, location: &str) {
-        publish(&self.scene, "acme/evil/any", &["1.0.0"], &[]);
-        locate(&self.scene, "acme/evil/any", "1.0.0", location);
-        for source in [location, &format!("{HOST}/acme/evil/any")] {
-            self.server.clear_requests();
-            self.scene.cx.write("root/main.tf", call("m", source));
-            let install = ["-C", "root", "install", "--no-cache"];
-            let is_own = source == location;
-            let outcome = self.scene.run(install);
-            assert_eq!(outcome.code == 0, is_own, "{outcome}");
-            let requests = self.server.requests();
-            let is_sent = requests.iter().any(|it| it.header("authorization").is_some());
-            assert_eq!(is_sent, is_own, "{source}");
-            fs::remove_dir_all(self.scene.cx.work().join("root")).unwrap();
-        }
-    }
-
-    /// Whether the mirror has any file of the private repository.
-    fn has_leaked(&self) -> bool {
-        let mirror = mirror_dir(&self.scene);
-        let names = if mirror.is_dir() { tree::names(&mirror) } else { Vec::new() };
-        names.iter().any(|name| name.contains("private") || name.ends_with("module.zip"))
-    }
-}
 
 #[test]
 fn a_registry_cannot_have_published_what_only_this_machine_reaches() {
@@ -288,7 +197,7 @@ fn a_mirror_cannot_have_private_packages_put_into_it() {
 #[test]
 fn a_mirror_cannot_have_a_repository_of_this_disk_put_into_it() {
     let scene = scene();
-    super::mirror_modules::repository(&scene, "private", &[("main.tf", "# hunter2")]);
+    crate::commands::mirror_modules::repository(&scene, "private", &[("main.tf", "# hunter2")]);
     let private = scene.cx.path("private");
     let place = format!("mirror/git/file@localhost{}.git", private.display());
     scene.cx.write(&format!("{place}/HEAD"), "ref: refs/heads/main\n");
@@ -345,41 +254,6 @@ fn a_dry_run_asks_no_inner_server_that_a_registry_names() {
     assert_eq!(inner.requests().len(), 1);
 }
 
-/// Publishes `acme/evil/any` with a large file, and sets `filter` up as git-lfs; the module's location.
-fn with_large_file(guarded: &Guarded, filter: &str, more_settings: &str) -> String {
-    guarded.git_settings(&format!(
-        "[filter \"lfs\"]\nsmudge = \"{filter}\"\nrequired = true\n{more_settings}"
-    ));
-    guarded.scene.cx.write("../large.git/.gitattributes", "big filter=lfs\n");
-    guarded.scene.cx.write("../large.git/big", "x");
-    let repository = guarded.repository("large.git", "# large\n", None);
-    publish(&guarded.scene, "acme/evil/any", &["1.0.0"], &[]);
-    locate(&guarded.scene, "acme/evil/any", "1.0.0", &repository);
-    repository
-}
-
-#[test]
-fn git_lfs_gets_all_files_whatever_the_user_skips() {
-    let mut guarded = Guarded::new();
-    guarded.scene.cx.env("GIT_LFS_SKIP_SMUDGE", "1");
-    let filter =
-        "cat >/dev/null; echo x $GIT_LFS_SKIP_SMUDGE $(git config lfs.fetchexclude) --skip";
-    let repository = with_large_file(&guarded, filter, "[lfs]\nfetchexclude = big\n");
-    guarded.scene.cx.write("main.tf", call("m", &repository));
-    guarded.scene.run(["install"]).expect_code(0);
-    assert_eq!(guarded.scene.cx.read(".terraform/modules/m/big"), "x\n");
-}
-
-#[test]
-fn git_lfs_does_not_use_the_storage_of_the_users_repositories() {
-    let guarded = Guarded::new();
-    let filter = "cat >/dev/null; git config lfs.storage";
-    let repository = with_large_file(&guarded, filter, "[lfs]\nstorage = /shared\n");
-    guarded.scene.cx.write("main.tf", call("m", &repository));
-    guarded.scene.run(["install"]).expect_code(0);
-    assert_eq!(guarded.scene.cx.read(".terraform/modules/m/big"), "lfs\n");
-}
-
 #[test]
 fn a_setting_that_changes_only_the_scheme_allows_no_host() {
     let guarded = Guarded::new();
@@ -390,4 +264,115 @@ fn a_setting_that_changes_only_the_scheme_allows_no_host() {
     locate(&guarded.scene, "acme/evil/any", "1.0.0", &source("inner.git"));
     guarded.scene.mirror([&format!("{HOST}/acme/evil/any")]).expect_code(13);
     assert!(!guarded.has_leaked());
+}
+
+#[test]
+fn submodules_reach_neither_this_machines_disk_nor_another_host() {
+    let scene = ModuleScene::new();
+    let private = scene.repository("private");
+    let commit = private.commit([("secret.tf", "# secret\n")], "v1");
+    for (url, words) in [
+        (format!("file://{}", private.work.display()), "a submodule refers to the local disk"),
+        (private.work.display().to_string(), "a submodule refers to the local disk"),
+        ("../../other.example/x.git".to_owned(), "the URL of a submodule is not valid"),
+    ] {
+        let repository = scene.repository("net");
+        add_submodule(&repository, "sub", &url, &commit);
+        repository.commit([("main.tf", "")], "v1");
+        scene.root("a", [("x", &repository.source("?ref=v1"))]);
+        for outcome in [scene.install("a", ["--no-cache"]), mirror(&scene, &[])] {
+            assert!(outcome.stderr.contains(words), "{url}: {outcome}");
+        }
+        assert!(!scene.installed("a", "x").exists());
+        fs::remove_dir_all(scene.scene.cx.work().join("mirror")).unwrap();
+        fs::remove_dir_all(scene.scene.cx.path("web/net.git")).unwrap();
+        fs::remove_dir_all(&repository.work).unwrap();
+    }
+}
+
+#[test]
+fn a_mirrored_module_gets_nothing_by_git_lfs() {
+    let scene = ModuleScene::new();
+    let filter =
+        format!("[filter \"lfs\"]\n\tsmudge = \"touch {}; cat\"\n", mark(&scene).display());
+    fs::write(scene.scene.cx.home().join(".gitconfig"), filter).unwrap();
+    let repository = scene.repository("net");
+    let attributes = (".gitattributes", "big.bin filter=lfs\n");
+    repository.commit([("main.tf", ""), ("big.bin", "x"), attributes], "v1");
+    scene.root("a", [("x", &repository.source("?ref=v1"))]);
+    assert!(mirror(&scene, &[]).expect_code(0).stderr.contains("uses git-lfs"));
+    assert!(!mark(&scene).exists());
+    scene.install("a", []).expect_code(0);
+    assert!(mark(&scene).exists(), "for oneself, it works as with the tools");
+}
+
+/// Lets `/evil.git` answer each fetch with an empty pack and the `address` of another one.
+fn serve_address_of_pack(scene: &ModuleScene, address: String) {
+    fn line(text: impl AsRef<[u8]>) -> Vec<u8> {
+        [format!("{:04x}", text.as_ref().len() + 4).as_bytes(), text.as_ref()].concat()
+    }
+    let reply = |kind: &str, lines: &[Vec<u8>]| {
+        let body = [lines.concat(), b"0000".to_vec()].concat();
+        Reply::file(&format!("application/x-git-upload-pack-{kind}"), body)
+    };
+    let offer = reply("advertisement", &["version 2\n", "ls-refs\n", "fetch\n"].map(line));
+    scene.server.route("/evil.git/info/refs", offer);
+    scene.server.route_fn("/evil.git/git-upload-pack", move |request| {
+        let id = "1".repeat(40);
+        if String::from_utf8_lossy(&request.body).contains("ls-refs") {
+            return reply("result", &[line(format!("{id} refs/heads/main\n"))]);
+        }
+        let empty = b"PACK\0\0\0\x02\0\0\0\0";
+        let pack = [&[1], &empty[..], &<sha1::Sha1 as sha1::Digest>::digest(empty)].concat();
+        let addresses = [line("packfile-uris\n"), line(format!("{id} {address}\n"))].concat();
+        reply("result", &[addresses, b"0001".to_vec(), line("packfile\n"), line(pack)])
+    });
+}
+
+#[test]
+fn a_git_server_cannot_send_git_to_another_address() {
+    let scene = ModuleScene::new();
+    let inner = crate::support::TestServer::empty();
+    scene.root("a", [("m", &format!("git::{}?ref=main", scene.server.url("/evil.git")))]);
+    for address in [inner.url("/a.pack"), scene.server.url("/evil.git/../private.git/a.pack")] {
+        serve_address_of_pack(&scene, address);
+        let outcome = mirror(&scene, &[]).expect_code(10);
+        assert!(outcome.stderr.contains("sent it to another address"), "{outcome}");
+    }
+    assert_eq!(inner.connections(), 0);
+    assert!(!scene.requests().iter().any(|it| it.contains("a.pack")));
+}
+
+#[test]
+fn git_follows_no_redirect_whatever_the_user_has_set() {
+    let scene = ModuleScene::new();
+    let inner = crate::support::TestServer::empty();
+    let (server, target) = (scene.server.base_url(), inner.url("/secret"));
+    scene.server.route("/net.git/info/refs", Reply::redirect(&target));
+    serve_address_of_pack(&scene, scene.server.url("/evil.git/packs/a.pack"));
+    scene.server.route("/evil.git/packs/a.pack", Reply::redirect(&target));
+    let settings = format!(
+        "[url \"{server}/\"]\ninsteadOf = https://git.example/\n[http \"{server}\"]\nfollowRedirects\n[http \"{server}/evil.git/packs\"]\nfollowRedirects = true\n"
+    );
+    fs::write(scene.scene.cx.home().join(".gitconfig"), settings).unwrap();
+    for source in ["https://git.example/net.git".to_owned(), format!("{server}/evil.git")] {
+        scene.root("a", [("m", &format!("git::{source}?ref=main"))]);
+        mirror(&scene, &[]).expect_code(13);
+    }
+    assert!(scene.requests().iter().any(|it| it.contains("a.pack")));
+    assert_eq!(inner.connections(), 0);
+}
+
+#[test]
+fn a_link_in_a_mirror_publishes_nothing_of_this_machine() {
+    let scene = mirrored();
+    let name = format!("terraform-provider-net_1.1.0_{LINUX}.zip");
+    let archive = scene.cx.work().join(format!("mirror/{HOST}/acme/net/{name}"));
+    let private = scene.cx.path("private.zip");
+    fs::rename(&archive, &private).unwrap();
+    std::os::unix::fs::symlink(&private, &archive).unwrap();
+    let outcome = copy(&scene, "mirror", &[]).expect_code(10);
+    assert!(outcome.stderr.contains("outside"), "{outcome}");
+    let copied = copied_archives(&scene, "copy");
+    assert!(!copied.iter().any(|line| line.contains(&name)), "{copied:?}");
 }

@@ -19,10 +19,11 @@ use provender::source::{LayoutUse, PackageLocation, Source};
 use provender::store::{MirrorStore, ProofRules};
 use tokio::runtime::Runtime;
 
-use super::scene::{HOST, LINUX, Scene};
+use crate::commands::scene::{HOST, LINUX, Scene};
 use crate::support::{ProviderSpec, archive, tree};
 
 const VERSIONS: [&str; 2] = ["1.0.0", "1.1.0"];
+
 const PLATFORMS: [&str; 2] = [LINUX, "darwin_arm64"];
 
 /// Files by their paths from the mirror's root, and what they contain.

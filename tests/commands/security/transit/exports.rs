@@ -2,15 +2,15 @@
 //! names what they add.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use serde_json::Value;
 
-use super::mirror_modules::{self, app, commit, git};
-use super::module_scene::{call, file};
-use super::scene::{HOST, LINUX, Scene};
+use crate::commands::mirror_modules::{self, app, commit, git};
+use crate::commands::module_scene::{call, file};
+use crate::commands::scene::{HOST, LINUX, Scene, change, copy, only};
 use crate::support::archive::{zh, zip};
-use crate::support::{Outcome, ProviderSpec, Reply, tree};
+use crate::support::{Outcome, ProviderSpec, Reply};
 
 const OTHER: &str = "other.example.test";
 
@@ -18,32 +18,6 @@ const OTHER: &str = "other.example.test";
 fn bring(scene: &Scene, more: &[&str]) -> Outcome {
     let usual = ["--offline", "mirror", "--from", "disk", "--to", "far"];
     scene.cx.run(usual.iter().chain(more))
-}
-
-pub(super) fn copy(from: &Path, to: &Path) {
-    fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {
-        let to = to.join(entry.file_name());
-        if entry.file_type().unwrap().is_dir() {
-            copy(&entry.path(), &to);
-        } else {
-            fs::copy(entry.path(), to).unwrap();
-        }
-    }
-}
-
-/// The only file below `dir` whose name ends like this.
-pub(super) fn only(dir: &Path, end: &str) -> PathBuf {
-    let mut names = tree::names(dir);
-    names.retain(|name| name.ends_with(end));
-    assert_eq!(names.len(), 1, "{names:?}");
-    dir.join(&names[0])
-}
-
-pub(super) fn change(path: &Path, change: impl Fn(&mut Value)) {
-    let mut evidence = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
-    change(&mut evidence);
-    fs::write(path, evidence.to_string()).unwrap();
 }
 
 /// A far side with the module `app` and a disk with the same.
@@ -440,7 +414,7 @@ fn disk_brings_nothing_that_git_prefers_to_a_known_name() {
 fn with_twin_commits(dir: &Path) -> String {
     use sha1::{Digest as _, Sha1};
 
-    let tree = super::module_scene::git(dir, &["rev-parse", "main^{tree}"]);
+    let tree = crate::commands::module_scene::git(dir, &["rev-parse", "main^{tree}"]);
     let text = |number: u32| {
         let by = "a <a@a> 1 +0000";
         format!("tree {}\nauthor {by}\ncommitter {by}\n\n{number}\n", tree.trim())
@@ -452,7 +426,10 @@ fn with_twin_commits(dir: &Path) -> String {
     });
     let ids = ["one", "two"].into_iter().zip(twins.unwrap()).map(|(branch, number)| {
         fs::write(dir.join(".git/twin"), text(number)).unwrap();
-        let id = super::module_scene::git(dir, &["hash-object", "-w", "-tcommit", ".git/twin"]);
+        let id = crate::commands::module_scene::git(
+            dir,
+            &["hash-object", "-w", "-tcommit", ".git/twin"],
+        );
         git(dir, &["branch", branch, id.trim()]);
         id[..7].to_owned()
     });
@@ -588,7 +565,7 @@ fn default_branch_gets_no_malformed_tree_from_a_disk() {
     scene.cx.write("root/main.tf", call("vpc", &format!("{source}?ref=v1")));
     let fill = |to| scene.run(["mirror", "--no-cache", "--to", to, "--root", "root"]);
     fill("far").expect_code(0);
-    let output = |arguments: &[&str]| super::module_scene::git(&dir, arguments);
+    let output = |arguments: &[&str]| crate::commands::module_scene::git(&dir, arguments);
     let blob = output(&["rev-parse", "main:main.tf"]);
     let id = (0..20).map(|at| u8::from_str_radix(&blob[2 * at..][..2], 16).unwrap());
     let id: Vec<u8> = id.collect();
@@ -633,7 +610,7 @@ fn clients_get(scene: &Scene, mirror: &str, commit: &str) -> bool {
     let (dir, clone) = (scene.cx.work(), tempfile::tempdir().unwrap());
     let url = format!("file://{}/{mirror}/git/git.example.test/vpc.git", dir.display());
     git(clone.path(), &["clone", "--quiet", &url, "."]);
-    super::module_scene::git(clone.path(), &["rev-list", "--all"]).contains(commit)
+    crate::commands::module_scene::git(clone.path(), &["rev-list", "--all"]).contains(commit)
 }
 
 #[test]
@@ -648,7 +625,7 @@ fn clients_get_the_commits_from_before_and_after_a_branch_was_reset() {
         commit(&dir);
         scene.run(["mirror", "--to", "disk", "--root", "root"]).expect_code(0);
         bring(&scene, &[]).expect_code(0);
-        super::module_scene::git(&dir, &["rev-parse", "main"])
+        crate::commands::module_scene::git(&dir, &["rev-parse", "main"])
     });
     scene.cx.run(["--offline", "mirror", "--from", "disk", "--to", "next"]).expect_code(0);
     for mirror in ["disk", "far", "next"] {
@@ -684,7 +661,7 @@ fn branch_on_a_disk_has_to_be_a_commit() {
     scene.cx.write("root/main.tf", call("vpc", &source));
     scene.run(["mirror", "--to", "disk", "--root", "root"]).expect_code(0);
     for object in ["v2", "main^{tree}"] {
-        let object = super::module_scene::git(&dir, &["rev-parse", object]);
+        let object = crate::commands::module_scene::git(&dir, &["rev-parse", object]);
         let names = format!("{object} refs/heads/main\n");
         scene.cx.write("disk/git/git.example.test/vpc.git/packed-refs", names);
         let outcome = bring(&scene, &[]).expect_code(10);

@@ -1,13 +1,11 @@
 //! Runs that work on the providers of one mirror at the same time.
 
-use super::key_trust::taken_over;
-use super::needed_signatures::write_unsigned_mirror;
-use super::scene::{LINUX, Scene};
+use crate::commands::scene::{LINUX, Scene, taken_over, verifies_what_the_run_leaves};
+use crate::commands::security::providers::write_unsigned_mirror;
 use crate::support::registry::paths;
 use crate::support::{Fault, Reply, TestServer};
 
 const NET: &str = "registry.example.test/acme/net";
-const WAITS: &str = "waiting for another process that is writing to";
 
 /// The path of the archive of `acme/net` for Linux.
 fn archive(version: &str) -> String {
@@ -47,28 +45,6 @@ fn later_of_two_first_runs_adds_nothing_unsigned() {
     let outcome = late.wait().expect_code(10);
     assert!(outcome.stderr.contains("must be signed"), "{outcome}");
     assert!(!scene.mirrored("net").join(name).exists());
-}
-
-/// Verifies the mirror while a run of `mirror` stalls at `path`, after it has reported `added` packages.
-#[track_caller]
-pub(super) fn verifies_what_the_run_leaves(
-    scene: &Scene,
-    path: &str,
-    added: usize,
-    arguments: &[&str],
-) {
-    scene.registry.fault(path, Fault::Stall { after: 10 });
-    let usual = ["mirror", "--to", "mirror", "--platform", LINUX];
-    let run = scene.cx.converse(usual.iter().chain(arguments));
-    for _ in 0..added {
-        run.line(|line| line.starts_with("mirrored "));
-    }
-    scene.registry.wait_for(path, 1);
-    let verify = scene.cx.converse(["verify", "--mirror", "mirror"]);
-    verify.line(|line| line.contains(WAITS));
-    scene.registry.release();
-    run.wait().expect_code(0);
-    verify.wait().expect_code(0);
 }
 
 #[test]

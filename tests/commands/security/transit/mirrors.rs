@@ -10,12 +10,13 @@ use base64::engine::general_purpose::STANDARD;
 use provender::store::MirrorStore;
 use serde_json::{Value, json};
 
-use super::scene::{HOST, LINUX, Scene};
-use super::verify_mirror::problems;
+use crate::commands::scene::{HOST, LINUX, Scene};
+use crate::commands::verify_mirror::problems;
 use crate::support::signing::Signer;
 use crate::support::{Outcome, ProviderSpec, archive};
 
 const NET: &str = "registry.example.test/acme/net";
+
 const OLD: &str = "registry.example.test/acme/net@1.0.0";
 
 /// A mirror of two versions, and `keys.txt` with its signer.

@@ -5,7 +5,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::module_scene::ModuleScene;
+use crate::commands::module_scene::ModuleScene;
 use crate::support::tree;
 
 const LOCK: &str = ".provender.lock.hcl";

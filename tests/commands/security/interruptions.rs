@@ -1,14 +1,36 @@
-//! Ctrl-C and sudden death: the old state or the new one, and the next run finishes the job.
+//! Promise 10: a crash, a kill or Ctrl-C loses nothing. The next run finishes the job.
 
-#![cfg(unix)]
-
+use std::fs;
 use std::io::Read;
 use std::process::Command;
 
-use super::scene::{LINUX, Scene, shows};
+use crate::commands::scene::{HOST, LINUX, Scene, shows};
 use crate::support::process::Running;
 use crate::support::registry::paths;
 use crate::support::{Fault, ProviderSpec, tree};
+
+#[test]
+fn what_a_killed_run_left_goes_once_a_shared_cache_has_the_package() {
+    let mut scene = Scene::usual();
+    let work = scene.cx.work();
+    fs::create_dir(work.join(".git")).unwrap();
+    scene.cx.env("PROVENDER_CACHE_DIR", work.join(".cache"));
+    scene.root([("acme/net", "1.0.0")]);
+    scene.install([]).expect_code(0);
+    let version = work.join(format!(".terraform/providers/{HOST}/acme/net/1.0.0"));
+    fs::remove_dir_all(version.join(LINUX)).unwrap();
+    let lock_file = scene.lock_file().unwrap();
+    let digests = lock_file.split("\"zh:").skip(1).map(|rest| &rest[..64]);
+    let parts: Vec<_> =
+        digests.map(|digest| version.join(format!(".provender-{digest}.part"))).collect();
+    for part in &parts {
+        fs::write(part, "x").unwrap();
+    }
+    scene.install([]).expect_code(0);
+    // The others are of other platforms.
+    let left = parts.iter().filter(|part| part.exists()).count();
+    assert_eq!(left, parts.len() - 1);
+}
 
 const NET: &str = "registry.example.test/acme/net";
 

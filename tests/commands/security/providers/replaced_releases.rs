@@ -4,12 +4,13 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use super::scene::{HOST, LINUX, Scene};
-use super::verify_mirror::problems;
+use crate::commands::scene::{HOST, LINUX, Scene, digests, packages};
+use crate::commands::verify_mirror::problems;
 use crate::support::signing::Signer;
 use crate::support::{Outcome, ProviderSpec, Signing, TestRegistry, tree};
 
 const NET: &str = "registry.example.test/acme/net";
+
 const OTHER: &str = "darwin_arm64";
 
 fn net() -> ProviderSpec {
@@ -33,19 +34,6 @@ fn become_registry(scene: &mut Scene, later: ProviderSpec) {
     let registry = TestRegistry::of([later]);
     scene.cx.config(&registry.host_block(HOST));
     scene.registry = registry;
-}
-
-pub(super) fn digests(scene: &Scene) -> Vec<String> {
-    let mut tree = tree::tree_with_digests(&scene.cx.work().join("mirror"));
-    tree.retain(|line| !line.starts_with(".provender.lock"));
-    tree
-}
-
-/// The same without the views, which do not name packages that are not proved.
-pub(super) fn packages(scene: &Scene) -> Vec<String> {
-    let mut digests = digests(scene);
-    digests.retain(|line| line.contains(".zip ") || line.contains("/records/"));
-    digests
 }
 
 fn verify(scene: &Scene, more: &[&str]) -> Outcome {
@@ -206,7 +194,7 @@ fn packages_of_two_releases_under_one_version_are_not_offered() {
 fn check_restores_the_parts_of_a_record_that_nothing_signs() {
     let scene = Scene::of([net().version("1.0.0")]);
     scene.mirror([NET]).expect_code(0);
-    let record = super::forged_disks::only(&scene.mirrored("net").join("records"), ".json");
+    let record = crate::commands::scene::only(&scene.mirrored("net").join("records"), ".json");
     let answer = format!("mirror/{NET}/1.0.0/download/linux/amd64");
     let good = scene.cx.read(&answer);
     let changes: [fn(&mut Value); 2] = [
@@ -217,7 +205,7 @@ fn check_restores_the_parts_of_a_record_that_nothing_signs() {
         },
     ];
     for change in changes {
-        super::forged_disks::change(&record, change);
+        crate::commands::scene::change(&record, change);
         scene.mirror([NET]).expect_code(0);
         assert_ne!(scene.cx.read(&answer), good);
         scene.mirror([NET, "--check"]).expect_code(0);

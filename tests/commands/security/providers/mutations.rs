@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use provender::package::h1_of_directory;
 
-use super::scene::{LINUX, Scene};
+use crate::commands::scene::{LINUX, Scene};
 use crate::support::tree;
 
 const LOCK: &str = "a/.terraform.lock.hcl";

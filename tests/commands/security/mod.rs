@@ -1,0 +1,22 @@
+//! The promises of `SECURITY.md`, one file for each promise that has code.
+
+#[cfg(unix)]
+mod scene;
+
+#[cfg(unix)]
+mod commands;
+#[cfg(unix)]
+mod interruptions;
+#[cfg(unix)]
+mod limits;
+#[cfg(unix)]
+mod modules;
+mod providers;
+#[cfg(unix)]
+mod publishing;
+#[cfg(unix)]
+mod secrets;
+#[cfg(unix)]
+mod transit;
+#[cfg(unix)]
+mod writes;
