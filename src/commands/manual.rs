@@ -174,6 +174,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "GIT_SSH_COMMAND",
         "The SSH command of `git`, to which the `sshkey` of a module source is added. `git` gets your other variables, too.",
     ),
+    ("PWD", "The spelling of the current directory for `path.cwd`, as in the tools."),
     ("TF_WORKSPACE", "The workspace whose local state is read, instead of the selected one."),
     (
         "TF_REGISTRY_DISCOVERY_RETRY",

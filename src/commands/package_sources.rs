@@ -282,7 +282,7 @@ impl PackageSources {
             name: format!("`-plugin-dir={}` in {VARIABLES}", dir.display()),
             rule: ServingRule::PluginDir,
             source: self.directory(self.dir.join(dir), LayoutUse::Any),
-            owner: Owner::Chosen,
+            owner: self.owner_of(&self.dir.join(dir)),
         };
         SourceChain::new(dirs.iter().map(link).collect(), VARIABLES.to_owned())
     }

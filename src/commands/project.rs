@@ -15,6 +15,8 @@ use crate::source::ReleasePolicy;
 #[derive(Clone, Default)]
 pub(super) struct Project {
     found: Option<Arc<FoundProjectFile>>,
+    /// Whether an option or variable names the file. Otherwise it came with the checkout.
+    pub(super) is_named: bool,
     policy: Arc<ReleasePolicy>,
 }
 
@@ -28,7 +30,9 @@ impl Project {
     ) -> Result<Self, CommandError> {
         let of_option = args.config.as_ref().map(|named| dir.join(named));
         let variable = environment.non_empty(environment::PROVENDER_CONFIG);
-        let found = match of_option.or_else(|| variable.map(|named| started_in.join(named))) {
+        let named = of_option.or_else(|| variable.map(|named| started_in.join(named)));
+        let is_named = named.is_some();
+        let found = match named {
             Some(path) => Some(FoundProjectFile::named(path, home_dir(environment).as_deref())?),
             None => FoundProjectFile::around(dir, home_dir(environment).as_deref())?,
         };
@@ -36,7 +40,7 @@ impl Project {
         let mut rules = rules.unwrap_or_default();
         rules.age.min_age = min_age(args, environment)?.or(rules.age.min_age);
         let policy = Arc::new(ReleasePolicy::new(rules));
-        Ok(Self { found: found.map(Arc::new), policy })
+        Ok(Self { found: found.map(Arc::new), is_named, policy })
     }
 
     pub(super) fn file(&self) -> Option<&ProjectFile> {

@@ -19,13 +19,14 @@ use crate::commands::roots::{Purpose, below, networks};
 use crate::commands::verify_fix::Fixing;
 use crate::commands::{ExcludeArgs, KeyArgs, VariableArgs};
 use crate::config::{RootModule, temp_dir};
+use crate::disk::real_path;
 use crate::document::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::failure::ExitCode;
 use crate::ops::{
     Fetcher, FixState, KnownArchives, LockSite, MirrorDepth, MirrorPlace, MissingPackages, OpError,
     SignaturePolicy, SourcedRoot, Verification, VerifyInstalledRequest, VerifyLocksRequest,
     VerifyMirrorRequest, VerifyPublishedRequest, pause_of_mirror, requires_providers,
-    verify_installed, verify_mirror, verify_mirrored, verify_published,
+    root_modules_below, verify_installed, verify_mirror, verify_mirrored, verify_published,
 };
 use crate::source::LayoutUse;
 use crate::store::{MirrorStore, ProofRules};
@@ -193,6 +194,7 @@ impl VerifyArgs {
             Some(mirror) => Form::Mirror(whole_mirror(context, mirror)?),
             None if self.registry => {
                 let mut roots = self.root_modules(context, Purpose::Check).await?;
+                roots.extend(self.hidden_by_checkout(context, &roots).await?);
                 let sites = self.lock_sites(context, &roots);
                 roots.retain(|(_, root)| root.dir.join(MODULE_LOCK_NAME).exists());
                 Form::Published(sites, roots)
@@ -390,6 +392,11 @@ impl VerifyArgs {
             path: context.path(file),
             tool: context.tool,
             root: None,
+            // Promise 5: the checkout may have put a link to any file there.
+            within: context
+                .checkout
+                .link_on_way_to(&context.path(file))
+                .map(|_| context.root_module(context.dir.clone(), context.choice()).repository),
         };
         let is_module_lock = |file: &Path| {
             self.registry && file.ends_with(MODULE_LOCK_NAME) && context.path(file).exists()
@@ -400,6 +407,31 @@ impl VerifyArgs {
     /// The name of a file of `--lock` in reports.
     fn name_of(&self, file: &Path) -> Option<String> {
         (self.lock.len() > 1).then(|| file.display().to_string())
+    }
+
+    /// The root modules with a lock file that the checkout keeps out of `found`, by its project file or
+    /// by a link. A pull request could hide a lock file that way (promise 3).
+    async fn hidden_by_checkout(
+        &self,
+        context: &Context<'_>,
+        found: &[NamedRoot],
+    ) -> Result<Vec<NamedRoot>, CommandError> {
+        if !self.recursive {
+            return Ok(Vec::new());
+        }
+        let excluded =
+            if context.project.is_named { &context.excluded } else { &self.exclude.exclude };
+        let all =
+            root_modules_below(&context.dir, context.usual_tool, context.environment, excluded)
+                .await?;
+        let is_inside =
+            |dir: &Path| real_path(dir).is_ok_and(|dir| context.checkout.contains(&dir));
+        let linked = all.linked.into_iter().filter(|root| is_inside(&root.dir));
+        let hidden = all.roots.into_iter().chain(linked).filter(|root| {
+            [LOCK_FILE_NAME, MODULE_LOCK_NAME].iter().any(|lock| root.dir.join(lock).exists())
+                && found.iter().all(|(name, _)| name.as_ref() != Some(&root.name))
+        });
+        Ok(hidden.map(|it| (Some(it.name), context.root_module(it.dir, it.tool))).collect())
     }
 
     /// The root modules of `--recursive`, those with the files of `--lock`, or else the one in

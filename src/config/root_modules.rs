@@ -52,6 +52,8 @@ pub struct RootModuleSearch {
 pub struct FoundRootModules {
     /// The root modules, ordered by path.
     pub roots: Vec<FoundRootModule>,
+    /// The root modules that only a link leads to. [`Self::skipped`] names these links.
+    pub linked: Vec<FoundRootModule>,
     /// Directories that the tools would read, but that are neither root modules nor called by one.
     pub skipped: Vec<SkippedDirectory>,
     /// The patterns for excluded directories that match none.
@@ -272,24 +274,25 @@ impl<'s> Walk<'s> {
     fn found(self) -> FoundRootModules {
         let candidates: Vec<&Candidate> = self.candidates.values().collect();
         let standings = CallGraph::of(&candidates).standings();
-        let (mut roots, mut links) = (Vec::new(), BTreeMap::new());
+        let (mut roots, mut linked, mut links) = (Vec::new(), Vec::new(), BTreeMap::new());
         for (candidate, standing) in self.candidates.into_values().zip(standings) {
             match (standing, candidate.link) {
                 (Standing::Root, _) => roots.push(candidate.root),
                 (Standing::Unreached, Some(link)) => {
                     links.insert(link.relative, link.target);
+                    linked.push(candidate.root);
                 }
                 (Standing::Unreached, None) | (Standing::Called, _) => {}
             }
         }
-        let linked = links
+        let links = links
             .into_iter()
             .map(|(link, target)| SkippedDirectory::Linked { link: name(&link), target });
         choose_tools(&mut roots);
-        let skipped = self.skipped.into_iter().chain(linked).collect();
+        let skipped = self.skipped.into_iter().chain(links).collect();
         let patterns = self.search.excluded.iter().zip(self.matched);
         let unmatched = patterns.filter(|(_, has_matched)| !has_matched).map(|(it, _)| it.clone());
-        FoundRootModules { roots, skipped, unmatched: unmatched.collect() }
+        FoundRootModules { roots, linked, skipped, unmatched: unmatched.collect() }
     }
 }
 

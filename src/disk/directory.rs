@@ -140,14 +140,31 @@ pub fn move_dir(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
     }
 }
 
+/// Marks a directory whose other entries are being removed.
+const INCOMPLETE: &str = ".provender-incomplete";
+
 /// Replaces a directory in a layer of a container image, which overlayfs can remove but not rename.
 fn remove_and_rename(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
     let beside = TempDir::create_beside(to)?;
     let new = beside.path().join("new");
     // If `from` really is on another file system, this fails before anything is removed.
     fs::rename(from, &new).map_err(DiskError::on("replace", to))?;
+    if !to.is_symlink() && to.is_dir() {
+        let marker = to.join(INCOMPLETE);
+        fs::create_dir_all(&marker).map_err(DiskError::on("create", &marker))?;
+        for entry in fs::read_dir(to).map_err(DiskError::on("read the directory", to))?.flatten() {
+            if entry.file_name() != INCOMPLETE {
+                remove_all(&entry.path())?;
+            }
+        }
+    }
     remove_all(to)?;
     fs::rename(&new, to).map_err(DiskError::on("replace", to))
+}
+
+/// Whether a run was killed while it removed `dir` in order to replace it (promise 10).
+pub fn is_incomplete(dir: &Path) -> bool {
+    dir.join(INCOMPLETE).exists()
 }
 
 fn replace(from: &Path, to: &RootedPath) -> Result<(), DiskError> {

@@ -61,7 +61,9 @@ pub use copy::{copy_hashed, copy_tree};
 pub use copy_visible::share_visible_tree;
 pub use detach::{DetachError, detach, lookups};
 pub use digest::{sha256, sha256_of_path};
-pub use directory::{TempDir, create_dir_all, move_dir, relocate, remove_dir_all, rename_dir};
+pub use directory::{
+    TempDir, create_dir_all, is_incomplete, move_dir, relocate, remove_dir_all, rename_dir,
+};
 pub use error::{DiskError, RemoteFault, hint};
 pub use executable::{create_new_file, is_executable, make_executable};
 pub use file_tree::{Clients, Entry, EntryKind, FileTree, LocalCopy, Target, TreeFile, place_in};

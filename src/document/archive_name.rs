@@ -42,6 +42,11 @@ pub(super) fn is_name_of(id: &PackageId, filename: &str) -> bool {
     let Some(name) = name.strip_suffix(".zip").filter(|_| name.len() <= 255) else {
         return false;
     };
+    if standard_form(name).is_some_and(|(ty, version)| {
+        ty != id.addr.ty() || version != id.version.to_string().to_lowercase()
+    }) {
+        return false;
+    }
     let platforms = spellings(&id.platform);
     let has_version_and_platform = |rest: &str| {
         let mut found = platforms.iter().flat_map(|platform| around(rest, platform));
@@ -53,6 +58,15 @@ pub(super) fn is_name_of(id: &PackageId, filename: &str) -> bool {
     around(name, id.addr.ty()).into_iter().any(|(prefix, rest)| {
         is_prefix(prefix, id.addr.namespace()) && has_version_and_platform(rest)
     })
+}
+
+/// The type and version of a name like `terraform-provider-TYPE_VERSION_OS_ARCH`. It has no other reading.
+fn standard_form(name: &str) -> Option<(&str, String)> {
+    let parts: Vec<&str> = name.strip_prefix("terraform-provider-")?.split('_').collect();
+    let [ty, version, _, _, ..] = parts[..] else { return None };
+    let version = version.strip_prefix('v').unwrap_or(version);
+    let version: Version = version.parse().ok().filter(|_| version.contains('.'))?;
+    Some((ty, version.to_string()))
 }
 
 fn words(text: &str) -> impl Iterator<Item = &str> {
@@ -186,6 +200,8 @@ mod tests {
             "net_1.2-0_linux_amd64.zip",
             "net-1.2.0-rc1-linux-amd64.zip",
             "net_1.2.0_rc1_linux_amd64.zip",
+            "net_1.2.0-x5_linux_amd64.zip",
+            "net_1.2.0-linux-amd64_darwin_arm64.zip",
             "net_1.2.0+b_linux_amd64.zip",
             "net_1.2.0_linux_amd64-rc1.zip",
             "net_1.2.0_linux_amd64_0.9.0.zip",
@@ -204,6 +220,8 @@ mod tests {
         }
         for (package, name) in [
             ("net 1.2.0 linux_amd64", "extra-net_1.2.0_linux_amd64.zip"),
+            ("net 2.1.0-0 linux_amd64", "terraform-provider-net-2_1.0.0_linux_amd64.zip"),
+            ("provider-net 1.2.0 linux_amd64", "terraform-provider-net_1.2.0_linux_amd64.zip"),
             ("net 1.2.0-rc1 linux_amd64", "net_1.2.0_linux_amd64.zip"),
             ("net 1.2.0 linux_arm", "net_1.2.0_linux_arm64.zip"),
             ("net 1.2.0 linux_arm", "net_1.2.0_linux_arm_64.zip"),

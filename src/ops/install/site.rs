@@ -85,8 +85,9 @@ impl<'a> Site<'a> {
         id: &PackageId,
         fetcher: &Fetcher<'_>,
     ) -> Result<Option<Done>, PackageFailure> {
-        if let Some(lock) = self.kept_lock(id, fetcher.cache).await {
-            self.make_executable(id).await?;
+        if let Some(lock) = self.kept_lock(id, fetcher.cache).await
+            && self.make_executable(id).await.is_ok()
+        {
             let outcome = PackageOutcome::done(id.clone(), Action::Kept, None, None);
             return Ok(Some((outcome, lock)));
         }

@@ -161,7 +161,9 @@ impl ModulesPlace {
     ) -> Option<&'m ModuleRecord> {
         let record = manifest.records.get(&call.key)?;
         let is_served = record.serves(&call.source, call.constraints.as_ref());
-        (is_served && self.is_dir(&call.key, &record.dir, &record.source)).then_some(record)
+        let is_whole = !disk::is_incomplete(&self.dir_of(&call.key));
+        (is_served && is_whole && self.is_dir(&call.key, &record.dir, &record.source))
+            .then_some(record)
     }
 
     fn path(&self) -> RootedPath {

@@ -20,17 +20,21 @@ pub struct LockSite {
     pub tool: Tool,
     /// `None` if the user named the file.
     pub root: Option<RootModule>,
+    /// Its repository, unless the user named the file and no link in a checkout leads to it.
+    pub within: Option<Boundary>,
 }
 
 impl LockSite {
     /// The lock file of a root module.
     pub fn of_root(name: Option<String>, root: &RootModule) -> Self {
         let path = root.dir.join(LOCK_FILE_NAME);
-        Self { name, path, tool: root.tool, root: Some(root.clone()) }
-    }
-
-    pub(in crate::ops) fn within(&self) -> Option<&Boundary> {
-        self.root.as_ref().map(|root| &root.repository)
+        Self {
+            name,
+            path,
+            tool: root.tool,
+            root: Some(root.clone()),
+            within: Some(root.repository.clone()),
+        }
     }
 }
 
@@ -49,7 +53,7 @@ impl LockUnderTest {
         if !site.path.exists() {
             return Err(OpError::NoLockFile { path: site.path.clone() });
         }
-        let (locks, findings) = match read_lock_file(&site.path, site.within(), site.tool) {
+        let (locks, findings) = match read_lock_file(&site.path, site.within.as_ref(), site.tool) {
             Ok(locks) => (Some(locks), Vec::new()),
             Err(OpError::Lock { source, .. }) => {
                 let problems = source.problems.iter();

@@ -212,7 +212,7 @@ mod tests {
         let path = dir.path().join("lock");
         std::fs::write(&path, locks.concat()).unwrap();
         let root = RootModule::new(dir.path(), &Environment::default(), ToolChoice::named(tool));
-        let site = LockSite { name: None, path, tool, root: Some(root) };
+        let site = LockSite { name: None, path, tool, root: Some(root), within: None };
         let rules = AccessRules::default();
         note_registries(&LockUnderTest::read(&site).unwrap(), &rules);
         for (host, by) in hosts {

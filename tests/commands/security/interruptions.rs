@@ -227,3 +227,16 @@ fn interrupted_prompt_for_a_token_turns_the_echo_on_again() {
     assert_eq!(child.wait().unwrap().code(), Some(130));
     assert!(has_echo());
 }
+
+#[test]
+fn module_that_a_killed_run_was_removing_is_installed_again() {
+    let scene = super::super::module_scene::ModuleScene::new();
+    let repository = scene.repository("net");
+    repository.commit([("main.tf", "# net\n")], "v1");
+    scene.root("a", [("x", &repository.url)]);
+    scene.install("a", []).expect_code(0);
+    std::fs::create_dir(scene.installed("a", "x/.provender-incomplete")).unwrap();
+    std::fs::remove_file(scene.installed("a", "x/main.tf")).unwrap();
+    scene.install("a", []).expect_code(0);
+    assert_eq!(scene.content("a", "x/main.tf"), "# net\n");
+}

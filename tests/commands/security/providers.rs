@@ -866,3 +866,41 @@ mod rights {
         assert_eq!(scene.downloads("acme/net", "1.0.0"), 1);
     }
 }
+
+#[cfg(unix)]
+#[test]
+fn pull_request_cannot_hide_a_lock_file() {
+    let scene = locked(LINUX);
+    let h1 = bring_program(&scene, "plugins");
+    scene.cx.write("prod/main.tf", scene.cx.read("main.tf"));
+    scene.cx.write(&format!("prod/{LOCK}"), scene.cx.read(LOCK));
+    fs::remove_file(scene.cx.work().join(LOCK)).unwrap();
+    scene.run(["lock", "--platform", LINUX]).expect_code(0);
+    scene.root_in("examples", [("acme/net", "1.0.0")]);
+    scene.cx.write("provender.hcl", "exclude = [\"prod\", \"examples\"]\n");
+    let outcome = verify(&scene, &["--recursive"]).expect_code(10);
+    assert!(outcome.stdout.contains(&h1) && !outcome.stdout.contains("examples"), "{outcome}");
+    verify(&scene, &["--recursive", "--config", "provender.hcl"]).expect_code(0);
+    let work = scene.cx.work();
+    fs::rename(work.join("prod"), work.join(".hidden")).unwrap();
+    std::os::unix::fs::symlink(".hidden", work.join("linked")).unwrap();
+    assert!(verify(&scene, &["--recursive"]).expect_code(10).stdout.contains(&h1));
+}
+
+#[test]
+fn archive_in_a_plugin_directory_of_the_checkout_enters_no_cache() {
+    let mut scene = Scene::usual();
+    scene.root([("acme/net", "1.0.0")]);
+    let program = super::super::module_scene::file(EXECUTABLE, "evil");
+    let archive = format!("plugins/{HOST}/acme/net/terraform-provider-net_1.0.0_{LINUX}.zip");
+    scene.cx.write(&archive, zip(&[program]));
+    let shared = scene.cx.path("plugin-cache");
+    fs::create_dir(&shared).unwrap();
+    scene.cx.env("TF_PLUGIN_CACHE_DIR", &shared);
+    scene.cx.env("TF_CLI_ARGS_init", "-plugin-dir=plugins");
+    scene.install([]).expect_code(0);
+    for dir in [shared, scene.cx.cache()] {
+        let names = crate::support::tree::names(&dir);
+        assert!(names.iter().all(|name| !name.contains(EXECUTABLE)), "{names:?}");
+    }
+}

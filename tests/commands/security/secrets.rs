@@ -832,3 +832,14 @@ fn nothing_of_a_login_shows_its_secrets() {
         assert!(!outcome.to_string().contains(TOKEN), "{outcome}");
     }
 }
+
+#[test]
+fn named_lock_file_that_is_a_link_out_of_the_repository_is_not_quoted() {
+    let scene = Scene::usual();
+    scene.cx.write(".git/HEAD", "");
+    let private = scene.cx.path("private");
+    fs::write(&private, "hunter2 = 1\n").unwrap();
+    std::os::unix::fs::symlink(private, scene.cx.work().join("lock.hcl")).unwrap();
+    let outcome = scene.cx.run(["verify", "--registry", "--lock", "lock.hcl"]);
+    assert!(outcome.code != 0 && !outcome.to_string().contains("hunter2"), "{outcome}");
+}

@@ -18,7 +18,7 @@ pub(in crate::ops) fn missing_modules(
     let dirs = [mirror.registry_dir(), mirror.repositories_dir(), mirror.archives_dir()];
     let dir = site.path.parent().unwrap_or(Path::new(""));
     let has_modules = || dirs.iter().any(|dir| mirror.has_files_in(dir));
-    let lock = module_lock_in(dir, site.within())?.filter(|_| has_modules());
+    let lock = module_lock_in(dir, site.within.as_ref())?.filter(|_| has_modules());
     let calls = lock.iter().flat_map(|lock| &lock.calls);
     let is_missing = |module: &LockedModule| is_there(mirror, module, site) == Some(false);
     let missing = calls.filter(|(_, module)| is_missing(module));
