@@ -35,7 +35,7 @@ complete -c provender -n "__fish_provender_needs_command" -l cache-dir -d 'Direc
 complete -c provender -n "__fish_provender_needs_command" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_needs_command" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_needs_command" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_needs_command" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_needs_command" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_needs_command" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -84,7 +84,7 @@ complete -c provender -n "__fish_provender_using_subcommand install" -l cache-di
 complete -c provender -n "__fish_provender_using_subcommand install" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand install" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand install" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -131,7 +131,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror" -l cache-dir
 complete -c provender -n "__fish_provender_using_subcommand mirror" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -171,7 +171,7 @@ complete -c provender -n "__fish_provender_using_subcommand prune" -l cache-dir 
 complete -c provender -n "__fish_provender_using_subcommand prune" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand prune" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand prune" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand prune" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand prune" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -208,7 +208,7 @@ complete -c provender -n "__fish_provender_using_subcommand lock" -l cache-dir -
 complete -c provender -n "__fish_provender_using_subcommand lock" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -240,7 +240,7 @@ complete -c provender -n "__fish_provender_using_subcommand outdated" -l cache-d
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -269,7 +269,7 @@ complete -c provender -n "__fish_provender_using_subcommand list" -l cache-dir -
 complete -c provender -n "__fish_provender_using_subcommand list" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand list" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand list" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -304,11 +304,11 @@ complete -c provender -n "__fish_provender_using_subcommand verify" -l cache-dir
 complete -c provender -n "__fish_provender_using_subcommand verify" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand verify" -l registry -d 'Compare the lock file with what its registries publish today, without downloading packages'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l registry -d 'Check that every locked hash belongs to a published package; use this for pull requests'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l recursive -d 'Verify every root module in `--chdir` and below'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l quick -d 'Skip the `h1` hashes of packages in a mirror'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l require-signature -d 'Report packages in a mirror that have no verified signature'
@@ -333,7 +333,7 @@ complete -c provender -n "__fish_provender_using_subcommand versions" -l cache-d
 complete -c provender -n "__fish_provender_using_subcommand versions" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand versions" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand versions" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand versions" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand versions" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand versions" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -358,7 +358,7 @@ complete -c provender -n "__fish_provender_using_subcommand explain" -l cache-di
 complete -c provender -n "__fish_provender_using_subcommand explain" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand explain" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand explain" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand explain" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand explain" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand explain" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -382,7 +382,7 @@ complete -c provender -n "__fish_provender_using_subcommand cache; and not __fis
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -410,7 +410,7 @@ complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_se
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -434,7 +434,7 @@ complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_se
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -460,7 +460,7 @@ complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_se
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -490,7 +490,7 @@ complete -c provender -n "__fish_provender_using_subcommand login" -l cache-dir 
 complete -c provender -n "__fish_provender_using_subcommand login" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand login" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand login" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand login" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand login" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand login" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -516,7 +516,7 @@ complete -c provender -n "__fish_provender_using_subcommand logout" -l cache-dir
 complete -c provender -n "__fish_provender_using_subcommand logout" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand logout" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand logout" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand logout" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand logout" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand logout" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -540,7 +540,7 @@ complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -571,7 +571,7 @@ complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_see
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -597,7 +597,7 @@ complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_see
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -621,7 +621,7 @@ complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_see
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -645,7 +645,7 @@ complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_see
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -669,7 +669,7 @@ complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_see
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -699,7 +699,7 @@ complete -c provender -n "__fish_provender_using_subcommand completions" -l cach
 complete -c provender -n "__fish_provender_using_subcommand completions" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand completions" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand completions" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand completions" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand completions" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand completions" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -723,7 +723,7 @@ complete -c provender -n "__fish_provender_using_subcommand man" -l cache-dir -d
 complete -c provender -n "__fish_provender_using_subcommand man" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand man" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand man" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand man" -l allow-host -d 'Trust HOST with your credentials and network access, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand man" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand man" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
