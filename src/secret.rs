@@ -12,7 +12,7 @@ use std::ops::Range;
 use serde_json::Value;
 use url::Url;
 
-pub use known::{hide_tokens_in_path, without_known_secrets};
+pub use known::{excerpt, hide_tokens_in_path, without_known_secrets};
 pub use masked::{masked, masked_url};
 
 /// A token or password. Prints as `***`.
@@ -114,11 +114,7 @@ pub struct RedactedUrl(String);
 impl RedactedUrl {
     pub fn of(url: &Url) -> Self {
         let text = masked_url(url.as_str().split('#').next().unwrap_or_default());
-        let text = without_known_secrets(&text);
-        match text.char_indices().nth(LONGEST_URL) {
-            Some((end, _)) => Self(format!("{}…", &text[..end])),
-            None => Self(text),
-        }
+        Self(excerpt(&text, LONGEST_URL))
     }
 }
 

@@ -179,7 +179,7 @@ fn transport_hint(kind: TransportKind) -> Option<&'static str> {
         }
         TransportKind::Proxy => Some("check `HTTPS_PROXY`, or add the host to `NO_PROXY`"),
         TransportKind::UnknownIssuer => Some(
-            "if the certificate was issued by a private authority, trust that authority with `--ca-file PEM`",
+            "to trust a self-signed certificate or a private authority, set `SSL_CERT_FILE` as for the tools, or pass `--ca-file PEM`",
         ),
         TransportKind::TimedOut => {
             Some("to allow more time, set `TF_REGISTRY_CLIENT_TIMEOUT=SECONDS`")

@@ -19,7 +19,7 @@ use rustls_pki_types::{
 #[derive(Debug)]
 pub(super) struct Verifier {
     roots: RootCertStore,
-    /// The certificates that the roots were made from.
+    /// All trusted certificates, also those of servers, which cannot issue others.
     trusted: HashSet<CertificateDer<'static>>,
     algorithms: WebPkiSupportedAlgorithms,
 }
@@ -32,7 +32,10 @@ impl Verifier {
 
     pub(super) fn trust(&mut self, certificate: CertificateDer<'static>) -> Result<(), Error> {
         if !self.trusted.contains(&certificate) {
-            self.roots.add(certificate.clone())?;
+            // `webpki` lets every root issue certificates, so the others are only parsed (promise 5).
+            let mut discarded = RootCertStore::empty();
+            let roots = if is_authority(&certificate) { &mut self.roots } else { &mut discarded };
+            roots.add(certificate.clone())?;
             self.trusted.insert(certificate);
         }
         Ok(())
@@ -115,6 +118,20 @@ fn is_about_issuer(reason: &CertificateError) -> bool {
             | CertificateError::UnsupportedSignatureAlgorithmContext { .. }
             | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. }
     )
+}
+
+/// Whether a certificate has `CA:TRUE`, or is of version 1, which has no such flag.
+fn is_authority(certificate: &[u8]) -> bool {
+    const VERSION_TAG: u8 = 0xa0;
+    let signed = sequence_content(certificate).and_then(sequence_content);
+    signed.is_some_and(|it| it.first() != Some(&VERSION_TAG))
+        || without_ca_flag(certificate) != certificate
+}
+
+/// What follows the tag and the length of a DER sequence.
+fn sequence_content(der: &[u8]) -> Option<&[u8]> {
+    let [0x30, length, rest @ ..] = der else { return None };
+    rest.get(usize::from(length.saturating_sub(0x80))..)
 }
 
 /// A copy of a certificate with `CA:FALSE` instead of `CA:TRUE`. `webpki` has no option to ignore
@@ -209,13 +226,25 @@ mod tests {
             for_clients.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
             for (params, is_valid) in [(valid, true), (expired, false), (for_clients, false)] {
                 let own = params.self_signed(&key).unwrap();
-                let issued = params.signed_by(&key, &issuer).unwrap();
-                for (trusted, leaf) in [(&own, &own), (&issued, &issued), (&root, &issued)] {
+                let from_ca = params.signed_by(&key, &issuer).unwrap();
+                for (trusted, leaf) in [(&own, &own), (&from_ca, &from_ca), (&root, &from_ca)] {
                     assert_eq!(accepts(trusted.der(), leaf.der(), "a.test"), is_valid);
                     assert!(!accepts(trusted.der(), leaf.der(), "b.test"));
                     assert!(!accepts(impostor.der(), leaf.der(), "a.test"));
                 }
             }
+        }
+    }
+
+    #[test]
+    fn trusted_certificate_of_a_server_issues_no_others() {
+        let key = KeyPair::generate().unwrap();
+        for is_ca in [IsCa::ExplicitNoCa, IsCa::NoCa] {
+            let server = params("other.test", is_ca).self_signed(&key).unwrap();
+            let issuer = Issuer::new(params("other.test", is_ca), &key);
+            let forged = params("a.test", IsCa::NoCa).signed_by(&key, &issuer).unwrap();
+            assert!(accepts(server.der(), server.der(), "other.test"));
+            assert!(!accepts(server.der(), forged.der(), "a.test"));
         }
     }
 

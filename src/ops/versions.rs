@@ -5,6 +5,7 @@ use crate::config::ProviderRequest;
 use crate::document::OfferedVersion;
 use crate::ops::packages::selection::no_matching_version;
 use crate::ops::{OpError, Reporter};
+use crate::secret::excerpt;
 use crate::source::Source;
 use crate::version::Prereleases;
 
@@ -71,9 +72,5 @@ pub(super) fn tell_oddities(
 /// Untrusted text, on one line and cut to `length` characters.
 fn shortened(text: &str, length: usize) -> String {
     let line: Vec<&str> = text.split_whitespace().collect();
-    let line = line.join(" ");
-    match line.char_indices().nth(length) {
-        Some((end, _)) => format!("{}…", &line[..end]),
-        None => line,
-    }
+    excerpt(&line.join(" "), length)
 }

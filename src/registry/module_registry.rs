@@ -23,7 +23,7 @@ use crate::registry::call::{Call, Caller, Reply};
 use crate::registry::{
     CallError, DiscoveryClient, ModuleRegistryError, NamedModule, RegistryKind, ServiceId,
 };
-use crate::secret::{RedactedUrl, Secret, masked_url, without_known_secrets};
+use crate::secret::{RedactedUrl, Secret, excerpt, masked_url, without_known_secrets};
 use crate::version::ModuleVersion;
 
 /// Real `versions` answers have a few hundred kilobytes, including the readme texts.
@@ -181,7 +181,7 @@ impl ModuleRegistryClient {
         let refused = |reason| ModuleRegistryError::Location {
             addr: Box::new(addr.clone()),
             version: Box::new(version.clone()),
-            got: masked_url(&named.location).chars().take(200).collect(),
+            got: excerpt(&masked_url(&named.location), 200),
             reason,
         };
         let by = SpecifiedBy::Others;
@@ -228,7 +228,7 @@ impl ModuleRegistryClient {
 /// (facts 3.4).
 fn tell_unparsable(addr: &ModuleAddr, answer: &ModuleVersionsAnswer) {
     for text in &answer.unparsable {
-        let text: String = text.chars().filter(|c| !c.is_control()).take(60).collect();
+        let text = excerpt(text, 60).replace(char::is_control, "");
         log::warn!("skipped an invalid version of module `{addr}`: `{text}`");
     }
 }

@@ -23,7 +23,7 @@ use crate::hash::PackageHash;
 use crate::http::{Answer, Client, GetRequest, Memo, RetryPolicy, may_refer_to};
 use crate::registry::NetworkMirrorError;
 use crate::registry::media_type::media_type;
-use crate::secret::{RedactedUrl, hide_tokens_in_path};
+use crate::secret::{RedactedUrl, excerpt, hide_tokens_in_path};
 
 /// 10,000 versions take about 200 KiB.
 const INDEX_CAP: u64 = 8 << 20;
@@ -230,10 +230,8 @@ fn archive_url(
     // An empty URL would refer to the document itself.
     let url = url.filter(|url| matches!(url.scheme(), "http" | "https") && !entry.url.is_empty());
     let id = || Box::new(id.clone());
-    let url = url.ok_or_else(|| NetworkMirrorError::BadUrl {
-        id: id(),
-        got: entry.url.chars().take(200).collect(),
-    })?;
+    let url =
+        url.ok_or_else(|| NetworkMirrorError::BadUrl { id: id(), got: excerpt(&entry.url, 200) })?;
     if url.scheme() == "http" && entry.hashes.is_empty() && !may_refer_to(base, &url) {
         let url = RedactedUrl::of(&url);
         return Err(NetworkMirrorError::Unprotected { id: id(), url });

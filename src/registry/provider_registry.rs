@@ -19,6 +19,7 @@ use crate::http::{Client, Memo, RetryPolicy};
 use crate::registry::call::{Call, Caller, Reply};
 use crate::registry::protocol_support::{is_supported, newest_supported};
 use crate::registry::{CallError, DiscoveryClient, RegistryError, RegistryKind};
+use crate::secret::excerpt;
 use crate::version::Version;
 
 /// Real `versions` answers stay below 1 MiB; 10,000 releases for ten platforms take about 4 MiB.
@@ -241,6 +242,6 @@ fn resolve(
     url.filter(|_| !value.is_empty()).ok_or_else(|| RegistryError::BadUrl {
         id: Box::new(id.clone()),
         member,
-        got: value.chars().take(200).collect(),
+        got: excerpt(value, 200),
     })
 }

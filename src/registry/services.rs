@@ -11,7 +11,7 @@ use crate::document::{
 };
 use crate::http::may_refer_to;
 use crate::registry::DiscoveryError;
-use crate::secret::RedactedUrl;
+use crate::secret::{RedactedUrl, excerpt};
 
 /// The id of a service: its name, `.v`, and the version of its protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -162,7 +162,7 @@ impl Services {
 fn redacted(value: &str) -> String {
     match Url::parse(value) {
         Ok(url) => RedactedUrl::of(&url).to_string(),
-        Err(_) => value.chars().take(200).collect(),
+        Err(_) => excerpt(value, 200),
     }
 }
 

@@ -37,6 +37,16 @@ pub fn without_known_secrets(text: &str) -> String {
     masked_at(text, known.iter().flat_map(|secret| Secret::new(secret).places_in(text)).collect())
 }
 
+/// At most `length` characters of untrusted text, for a message. A secret is masked before the cut,
+/// since its start alone would not be recognised.
+pub fn excerpt(text: &str, length: usize) -> String {
+    let text = without_known_secrets(text);
+    match text.char_indices().nth(length) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text,
+    }
+}
+
 fn hide(secrets: impl IntoIterator<Item = String>) {
     KNOWN.write().unwrap_or_else(PoisonError::into_inner).extend(secrets);
 }
@@ -86,5 +96,6 @@ mod tests {
         assert_eq!(without_known_secrets(text), text);
         secret.hide_if_in(b"/files/known%2Fby%3Dthis-test/a.zip");
         assert_eq!(without_known_secrets(&format!("{text} known%2Fby%3Dthis-test")), "*** ***");
+        assert_eq!(excerpt(&format!("a {text} b"), 6), "a *** …");
     }
 }

@@ -126,7 +126,7 @@ error: cannot find the versions of `registry.example.test/acme/net`
   caused by: the server's certificate was issued by an authority that is not trusted
   caused by: invalid peer certificate: UnknownIssuer
 
-hint: if the certificate was issued by a private authority, trust that authority with `--ca-file PEM`
+hint: to trust a self-signed certificate or a private authority, set `SSL_CERT_FILE` as for the tools, or pass `--ca-file PEM`
 ",
     );
 }

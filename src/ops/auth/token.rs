@@ -75,7 +75,7 @@ fn given_token(host: &Hostname, answer: io::Result<Secret>) -> Result<Secret, Lo
 
 /// Removes white space around a pasted token. White space within it is part of the token.
 fn clean_token(host: &Hostname, given: &Secret) -> Result<Secret, LoginError> {
-    let token = usable(&given);
+    let token = usable(given);
     token.ok_or_else(|| no_token(host))
 }
 

@@ -84,7 +84,7 @@ impl OciError {
 }
 
 fn short(text: &str) -> String {
-    text.chars().filter(|c| !c.is_control()).take(200).collect()
+    crate::secret::excerpt(text, 200).replace(char::is_control, "")
 }
 
 impl Failure for OciError {

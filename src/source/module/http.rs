@@ -21,7 +21,7 @@ use crate::package::{
     ChecksumSource, FormatChoice, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module,
 };
 use crate::registry::{DirectArchive, NamedModule};
-use crate::secret::{RedactedUrl, Secret, masked_url};
+use crate::secret::{RedactedUrl, Secret, excerpt, masked_url};
 use crate::source::ModuleFetchError;
 use crate::source::acceptable_redirection;
 use crate::source::module::bucket::ModuleBucket;
@@ -354,5 +354,5 @@ fn format_of_content(path: &Path) -> Result<ModuleFormat, ModuleFetchError> {
 }
 
 fn shortened(text: &str) -> String {
-    masked_url(text).chars().take(200).collect()
+    excerpt(&masked_url(text), 200)
 }
