@@ -234,3 +234,19 @@ fn a_replacement_can_match_the_user_name_of_a_source() {
         mirror(&scene, &[]).expect_code(0);
     }
 }
+
+#[test]
+fn pointers_of_git_lfs_are_not_cached_and_a_stalled_download_ends() {
+    let mut scene = ModuleScene::new();
+    let repository = scene.repository("net");
+    let files = [("main.tf", ""), ("big", "pointer"), (".gitattributes", "big filter=lfs\n")];
+    let commit = repository.commit(files, "v1");
+    for root in ["a", "b"] {
+        scene.root(root, [("x", &repository.source(&format!("?ref={commit}")))]);
+    }
+    scene.install("a", []).expect_code(0);
+    write_settings(&scene, "[filter \"lfs\"]\nsmudge = tail -f /dev/null\n");
+    scene.scene.cx.env("PROVENDER_STALL_TIMEOUT", "3");
+    let outcome = scene.install("b", []).expect_code(13);
+    assert!(outcome.stderr.contains("stopped `git lfs`"), "{outcome}");
+}

@@ -224,7 +224,7 @@ fn what_is_not_there_is_not_found() {
     repository.commit([("main.tf", "")], "v1");
     let gone = repository.source("?ref=v1").replace("net", "none");
     for (source, words) in [
-        (repository.source("?ref=nope"), "git ls-remote URL"),
+        (repository.source("?ref=nope"), "git ls-remote"),
         (gone, "a server may hide repositories"),
         (scene.server.url("/none.zip"), "a server may hide packages"),
     ] {

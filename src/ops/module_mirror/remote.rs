@@ -371,19 +371,18 @@ impl Packages<'_> {
             ));
         }
         let asked = Asked::of_repository(&source.url_with_user())?;
-        let is_plain = source.login.is_none() && masked_url(&source.url) == source.url;
-        if !is_plain {
+        let far = source.public_url();
+        if far.is_none() {
             self.reporter.warning(&format!(
                 "{label} has a user or password in its URL, which is not written to `client/gitconfig`, so the far side will not find its repository in the mirror"
             ));
         }
-        let far = is_plain.then_some(&*source.url);
         let dir = self.store.repository(place);
-        if !self.evidence_in(&dir).await?.knows(far, asked.digest) {
+        if !self.evidence_in(&dir).await?.knows(far.as_deref(), asked.digest) {
             let (_turn, lock) = self.lock().await?;
             self.look_again(dir.clone()).await?;
             expect_asked(&self.evidence_in(&dir).await?, &asked, place)?;
-            let (place, far) = (place.clone(), far.map(str::to_owned));
+            let place = place.clone();
             let note = move |store: &ModuleMirror| {
                 store.note_repository(&lock, &place, far.as_deref(), asked.digest)
             };

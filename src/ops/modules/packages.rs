@@ -246,7 +246,13 @@ impl<'g> ModulePackages<'g> {
         };
         disk::create_dir_all(content)?;
         let got = self.origins.fetch(origin, content).await?;
-        self.cached.keep(origin, &got.identity(), content).await;
+        let identity = got.identity();
+        // The user may set up git-lfs before the next run.
+        let is_partial = matches!(identity, PackageIdentity::Commit(_))
+            && self.origins.getter.git.lacks_large_files(content).await;
+        if !is_partial {
+            self.cached.keep(origin, &identity, content).await;
+        }
         Ok(got)
     }
 

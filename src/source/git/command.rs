@@ -428,7 +428,31 @@ impl Workspace {
         command.args(["read-tree", "--reset", "-u", commit]).env("GIT_WORK_TREE", work_tree);
         command.env("GIT_ATTR_NOSYSTEM", "1").env_remove("GIT_ATTR_SOURCE");
         command.env_remove("GIT_LFS_SKIP_SMUDGE");
-        self.run(&mut command, Reach::Local, Input::Nothing, &mut |_| Ok(())).await
+        let sink: Sink<'_> = &mut |_| Ok(());
+        tokio::select! {
+            written = self.run(&mut command, Reach::Local, Input::Nothing, sink) => written,
+            error = self.lfs_stalled(work_tree), if !self.lfs.is_empty() => Err(error),
+        }
+    }
+
+    /// Returns an error once neither `work_tree` nor the downloads of git-lfs grow (promise 8).
+    async fn lfs_stalled(&self, work_tree: &Path) -> ModuleFetchError {
+        let mut last = None;
+        loop {
+            tokio::time::sleep(self.silence).await;
+            let dirs = [work_tree.to_owned(), self.repository().join("lfs").into()];
+            let size = on_blocking_pool(move || dirs.map(|dir| size_below(&dir, 1))).await;
+            if last.replace(size) == Some(size) {
+                return self.stalled("lfs");
+            }
+        }
+    }
+
+    fn stalled(&self, step: &str) -> ModuleFetchError {
+        let seconds = self.silence.as_secs();
+        let unit = if seconds == 1 { "second" } else { "seconds" };
+        let error = format!("stopped `git {step}`: the server sent nothing for {seconds} {unit}");
+        ExitCode::Remote.error(error).hint(STALL_HINT).into()
     }
 
     fn command(&self, arguments: &[&str]) -> Command {
@@ -539,11 +563,7 @@ impl Workspace {
                 heard.note();
             }
             if heard.last().elapsed() >= self.silence && !self.may_prompt() {
-                let seconds = self.silence.as_secs();
-                let unit = if seconds == 1 { "second" } else { "seconds" };
-                let error =
-                    format!("stopped `git {step}`: the server sent nothing for {seconds} {unit}");
-                return ExitCode::Remote.error(error).hint(STALL_HINT).into();
+                return self.stalled(step);
             }
             tokio::time::sleep(LOOK_AGAIN.min(self.silence)).await;
         }

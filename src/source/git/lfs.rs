@@ -11,11 +11,13 @@ use url::Url;
 use super::command::{GitProgram, Input, Reach, Workspace};
 use super::remote::is_web;
 use super::source::GitSource;
-use super::user_settings::quoted;
+use super::user_settings::{UserSettings, quoted};
 use crate::disk::Boundary;
 use crate::document::CommitId;
 use crate::secret::masked_url;
 use crate::source::ModuleFetchError;
+
+const FILTERS: [&str; 3] = ["filter.lfs.smudge", "filter.lfs.clean", "filter.lfs.process"];
 
 /// A lock and the package cache need all files, whatever the user's checkouts leave out.
 const ALL_FILES: [&str; 2] = ["lfs.fetchinclude=", "lfs.fetchexclude="];
@@ -42,7 +44,7 @@ impl GitProgram {
             return Ok(());
         }
         let settings = self.user_settings().await?;
-        let filters = ["filter.lfs.smudge", "filter.lfs.clean", "filter.lfs.process"].into_iter();
+        let filters = FILTERS.into_iter();
         let moved =
             |key| Some(format!("{key}={IN_CLONE} {}", settings.value(key)?.replace(" --skip", "")));
         let mut filters: Vec<String> = filters.filter_map(moved).collect();
@@ -60,6 +62,12 @@ impl GitProgram {
         workspace.lfs = filters;
         Ok(())
     }
+
+    /// Whether the checkout in `dir` has pointers in place of its large files.
+    pub async fn lacks_large_files(&self, dir: &Path) -> bool {
+        let has_lfs = |it: &UserSettings| FILTERS.iter().any(|key| it.value(key).is_some());
+        uses_lfs(dir) && !self.user_settings().await.is_ok_and(has_lfs)
+    }
 }
 
 /// The web server that the `.lfsconfig` of a commit names.
@@ -73,10 +81,14 @@ async fn server_in(workspace: &Workspace, commit: &CommitId) -> Option<Url> {
     url.parse().ok().filter(is_web)
 }
 
+fn uses_lfs(dir: &Path) -> bool {
+    let attributes = Boundary::of(dir).read_capped(&dir.join(".gitattributes"), ATTRIBUTES_CAP);
+    attributes.is_ok_and(|it| String::from_utf8_lossy(&it).contains("filter=lfs"))
+}
+
 /// Warns if the files in `dir`, which were written without git-lfs, need it.
 pub(super) fn warn_of_pointers(source: &GitSource, dir: &Path) {
-    let attributes = Boundary::of(dir).read_capped(&dir.join(".gitattributes"), ATTRIBUTES_CAP);
-    if attributes.is_ok_and(|it| String::from_utf8_lossy(&it).contains("filter=lfs")) {
+    if uses_lfs(dir) {
         let url = masked_url(&source.url);
         log::warn!(
             "`{url}` uses git-lfs, but its large files were not downloaded; `mirror` never does that, and other commands need `git lfs install`"

@@ -23,6 +23,9 @@ const DEEPEST_NAME: usize = 32;
 /// What git appends to a path to find a repository.
 const SUFFIXES: [&str; 4] = ["/.git", "", ".git/.git", ".git"];
 
+/// Where git-lfs keeps its files.
+const LARGE_FILES: &str = "lfs/objects";
+
 /// The files in a repository that list names or commits.
 const LISTS: [&str; 2] = ["packed-refs", "shallow"];
 
@@ -46,6 +49,10 @@ pub(super) fn make_view(source: &GitSource, view: &RootedPath) -> Result<bool, M
         if (name == "pack" || name.len() == 2) && is_dir(&repository.join(&below)) {
             disk::link_dir(&repository.join(&below), &view.join(&below))?;
         }
+    }
+    if is_dir(&repository.join(LARGE_FILES)) {
+        disk::create_dir_all(&view.join("lfs"))?;
+        disk::link_dir(&repository.join(LARGE_FILES), &view.join(LARGE_FILES))?;
     }
     copy_names(&repository.join("refs"), &view.join("refs"), 0)?;
     for (list, file) in

@@ -168,15 +168,21 @@ impl GitProgram {
     ) -> Result<Remote, ModuleFetchError> {
         let source = GitSource { login: None, key: None, ..source.clone() };
         let rewritten = self.rewritten(&Remote::as_user(&source)).await?;
-        let mut settings = self.user_settings().await?.for_network(self.home.as_deref());
+        let user = self.user_settings().await?;
+        let mut settings = user.for_network(self.home.as_deref());
         // A replacement counts only if it needs no credentials, as for a company's copy of a public server.
         let replacement = Url::parse(rewritten.expose()).ok();
         let replacement = replacement.filter(|it| is_web(it) && !it.authority().contains('@'));
         let address = match replacement {
             None if is_directory(rewritten.expose()) => rewritten.expose().to_owned(),
-            Some(replacement) if replacement.host() != url.host() => replacement.into(),
-            same_host => {
-                let url = same_host.unwrap_or(url);
+            Some(replacement)
+                if replacement.host() != url.host() && user.rewrites_to(&replacement) =>
+            {
+                replacement.into()
+            }
+            // The source has chosen the host, or a part of its name.
+            replacement => {
+                let url = replacement.unwrap_or(url);
                 settings.push_str(&self.on_allowed_network(http, &url).await?);
                 url.into()
             }

@@ -19,7 +19,7 @@ use crate::address::{Organisation, encode_pairs, query_pairs, unescape};
 use crate::document::CommitId;
 use crate::http::SpecifiedBy;
 use crate::registry::NamedModule;
-use crate::secret::Secret;
+use crate::secret::{Secret, masked_url};
 use crate::source::ModuleFetchError;
 
 /// The transports that git may use.
@@ -147,6 +147,19 @@ impl GitSource {
         with_user.unwrap_or_else(|| self.url.clone())
     }
 
+    /// The URL as clients of a mirror pass it to git; `None` if it has a secret. A user name is no
+    /// secret if it is the organisation in the path, as in the URLs of Azure DevOps.
+    pub fn public_url(&self) -> Option<String> {
+        let is_organisation = |login: &GitLogin| {
+            let organisation = self.asked_url().map(|url| Organisation::path_in(&url));
+            login.password.is_none()
+                && organisation == Some(format!("/{}", login.user.to_lowercase()))
+        };
+        let is_public =
+            masked_url(&self.url) == self.url && self.login.as_ref().is_none_or(is_organisation);
+        is_public.then(|| self.url_with_user())
+    }
+
     /// The address for git to fetch from, with the login of the source.
     pub(super) fn address_with_login(&self) -> Secret {
         let address = self.asked_at.as_deref().unwrap_or(&self.url);
@@ -257,7 +270,7 @@ fn without_login(address: &str) -> Result<(String, Option<GitLogin>), ModuleFetc
     let rest = if is_web { rest.trim_start_matches('/') } else { rest };
     let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
     // Promise 6: the path decides which organisation a repository belongs to.
-    if !is_on_disk && decoded(path)?.split(['/', '\\']).any(|part| part == "..") {
+    if !is_on_disk && decoded(path)?.split(['/', '\\']).any(|part| part.starts_with("..")) {
         return Err(refused("its path contains `..`; write the path without it"));
     }
     refuse_brackets(path)?;
@@ -533,6 +546,16 @@ mod tests {
             ["https://ci:pa/ss@h/a.git", "https://ci:pass?x@h/a.git", "https://ci:a%0Ab@h/a.git"]
         {
             assert!(is_refused(url), "{url}");
+        }
+    }
+
+    #[test]
+    fn only_a_user_name_that_the_path_repeats_is_public() {
+        for (login, is_public) in
+            [("", true), ("Acme@", true), ("token@", false), ("acme:pw@", false)]
+        {
+            let url = format!("https://{login}dev.azure.com/acme/p/_git/a");
+            assert_eq!(parsed(&url).unwrap().public_url(), is_public.then_some(url));
         }
     }
 

@@ -5,6 +5,10 @@
 
 use std::path::{Component, Path, PathBuf};
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use url::Url;
+
 use super::command::{GitProgram, Input, Reach};
 use crate::address::unescape;
 use crate::disk;
@@ -84,6 +88,13 @@ impl UserSettings {
         keys.filter_map(move |key| key.strip_prefix("http.")?.strip_suffix(name)?.strip_suffix('.'))
     }
 
+    /// Whether a setting `url.BASE.insteadOf` names the server of `url`.
+    pub(super) fn rewrites_to(&self, url: &Url) -> bool {
+        let keys = self.keys_below("url.");
+        let mut bases = keys.filter_map(|key| key.strip_prefix("url.")?.strip_suffix(".insteadof"));
+        bases.any(|base| Url::parse(base).is_ok_and(|base| base.origin() == url.origin()))
+    }
+
     /// The settings that apply only in the checkout, as a configuration file.
     pub(super) fn for_checkout(&self) -> String {
         self.of_checkout.iter().filter_map(render).collect()
@@ -104,15 +115,26 @@ impl UserSettings {
         self.all.iter().filter(is_for_network).filter_map(|it| render(&expanded(it))).collect()
     }
 
-    /// The secrets in the addresses of `url.*.insteadOf` and of proxies.
+    /// The secrets in extra headers, and in the addresses of `url.*.insteadOf` and of proxies.
     pub(super) fn secrets(&self) -> impl Iterator<Item = Secret> {
         let addresses = self.all.iter().filter_map(|(key, value)| match key.rsplit_once('.')? {
             (section, "insteadof") => section.strip_prefix("url."),
             (_, "proxy") => Some(value.expose()),
             (_, _) => None,
         });
-        addresses.flat_map(secrets_in_address)
+        let headers =
+            self.all.iter().filter(|(key, _)| key.rsplit('.').next() == Some("extraheader"));
+        let in_headers = headers.flat_map(|(_, header)| secrets_in_header(header.expose()));
+        addresses.flat_map(secrets_in_address).chain(in_headers)
     }
+}
+
+/// The last word of a header, and the password in it if it is a Basic login.
+fn secrets_in_header(header: &str) -> impl Iterator<Item = Secret> {
+    let word = header.split_whitespace().next_back();
+    let login = word.and_then(|word| String::from_utf8(STANDARD.decode(word).ok()?).ok());
+    let password = login.and_then(|login| Some(Secret::new(login.split_once(':')?.1)));
+    word.map(Secret::new).into_iter().chain(password)
 }
 
 /// What git or a server may print of the login in `address`, which need not be a valid URL.
@@ -155,6 +177,25 @@ mod tests {
         let expected = "[http]\n\tproxy = \"http://p:1\"\n\
             [http \"https://a.b/\"]\n\tsslcainfo = \"/me/a \\\"b\\\".pem\"\n";
         assert_eq!(settings.for_network(Some(Path::new("/me/"))), expected);
+    }
+
+    #[test]
+    fn replacement_names_only_the_server_in_its_setting() {
+        let all = parse(b"url.http://cache.insteadof\nhttps://github.com\0");
+        let settings = UserSettings { all, of_checkout: Vec::new() };
+        for (url, expected) in [
+            ("http://cache/a", true),
+            ("http://cache.inner/a", false),
+            ("http://cache:81/a", false),
+        ] {
+            assert_eq!(settings.rewrites_to(&url.parse().unwrap()), expected, "{url}");
+        }
+    }
+
+    #[test]
+    fn basic_login_in_a_header_is_a_secret_in_both_forms() {
+        let secrets: Vec<_> = secrets_in_header("Authorization: Basic Y2k6aHVudGVyMg==").collect();
+        assert_eq!(secrets, ["Y2k6aHVudGVyMg==", "hunter2"].map(Secret::new));
     }
 
     #[test]

@@ -279,7 +279,7 @@ impl GitTrouble {
             Self::HostKey => ExitCode::Remote
                 .hint("check the server's ssh key, and add it to `~/.ssh/known_hosts`"),
             Self::NoRef => ExitCode::NotFound.hint(
-                "run `git ls-remote URL` to list the available branches and tags of the repository",
+                "check `ref` in the module source; `git ls-remote` lists the branches and tags of a repository",
             ),
             Self::NoRepository => ExitCode::NotFound.hint(
                 "check the URL; a server may hide repositories from requests without credentials",
