@@ -520,9 +520,7 @@ impl Failure for OpError {
             Self::Shared(source) => source.advice(),
             Self::Disk(source) => source.advice(),
             Self::Store(source) => source.advice(),
-            Self::VersionZero { .. } => {
- ExitCode::NotFound.hint("give the package another version, e.g. 0.0.1")
-}
+            Self::VersionZero { .. } => ExitCode::NotFound.hint("give the package another version, e.g. 0.0.1"),
             Self::NoLocalVersion { .. } => ExitCode::NotFound
                 .hint("the registry is not asked for providers in an implied local mirror; delete this one there to use the registry"),
             Self::NoMatchingVersion { addr, newest, matches_prerelease, .. } => ExitCode::NotFound

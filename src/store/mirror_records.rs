@@ -11,7 +11,7 @@ use crate::store::{MirrorLayout, StoreError};
 use crate::version::Version;
 
 /// Even with many keys, a record is much smaller.
-const RECORD_CAP: u64 = 8 << 20;
+pub(super) const RECORD_CAP: u64 = 8 << 20;
 
 /// A record and where it is.
 #[derive(Debug, Clone, PartialEq, Eq)]

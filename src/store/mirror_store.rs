@@ -23,6 +23,7 @@ use crate::package::{VerifiedPackage, h1_of_directory, inspect};
 use crate::store::mirror_binding::Binding;
 use crate::store::mirror_layout::Form;
 use crate::store::mirror_layout::check_version_name;
+use crate::store::mirror_records::RECORD_CAP;
 use crate::store::provider_files::ProviderFiles;
 use crate::store::{
     FiledRecord, MirrorInventory, MirrorLayout, ModuleInventory, ModuleMirror, Offer, ProofRules,
@@ -385,7 +386,9 @@ impl MirrorStore {
     fn rendered(&self, id: &PackageId, record: &Record) -> Result<(PathBuf, String), StoreError> {
         let path = PathBuf::from(self.layout.record(id, record.sha256));
         let document = record.render();
-        if RecordReader::default().read(document.as_bytes()).is_err() {
+        if document.len() as u64 > RECORD_CAP
+            || RecordReader::default().read(document.as_bytes()).is_err()
+        {
             let error = "the record would be too large";
             let error = io::Error::new(io::ErrorKind::FileTooLarge, error);
             return Err(DiskError::on("write", &self.tree.place(&path))(error).into());

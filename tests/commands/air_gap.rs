@@ -419,7 +419,7 @@ fn disk_leaves_nothing_that_cannot_be_read_again() {
             let mut record: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
             // It can be read, but grows when it is written with line breaks.
             let keys = record["release"]["signing_keys"].as_array_mut().unwrap();
-            keys.extend(vec![serde_json::json!({ "ascii_armor": "x" }); 1340]);
+            keys.extend(vec![serde_json::json!({ "ascii_armor": "x" }); 250_000]);
             fs::write(path, record.to_string()).unwrap();
         }
     }

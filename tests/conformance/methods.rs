@@ -9,7 +9,7 @@ use provender::source::{
 use serde_json::Value;
 
 use super::installation::{Wanted, client, install};
-use super::support::{Report, cases, same, text};
+use super::support::{Report, cases, same, text, write_plugin};
 
 #[test]
 fn versions_are_the_union_and_the_first_method_serves() {
@@ -37,7 +37,7 @@ fn mirror(root: &Path, versions: &Value) {
         };
         let dir = root.join(format!("example.com/acme/demo/{version}/{platform}"));
         fs::create_dir_all(&dir).expect("it can be made");
-        fs::write(dir.join("terraform-provider-demo"), "x").expect("it can be written");
+        write_plugin(&dir.join("terraform-provider-demo"));
     }
 }
 

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use super::installation::{Installed, Wanted, client, install};
 use super::registry_client::wait_for;
-use super::support::{Report, cases, flag, same, text, texts};
+use super::support::{Report, cases, flag, same, text, texts, write_plugin};
 use crate::support::archive;
 
 #[test]
@@ -58,7 +58,7 @@ fn fill(root: &Path, files: &Value) {
             };
             fs::write(path, archive::zip(&[plugin])).expect("it can be written");
         } else {
-            fs::write(path, "x").expect("it can be written");
+            write_plugin(&path);
         }
     }
 }

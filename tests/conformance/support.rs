@@ -117,3 +117,10 @@ pub(super) fn texts(case: &Value, key: &str) -> Vec<String> {
         .map(|item| item.as_str().expect("a list of texts").to_owned())
         .collect()
 }
+
+/// Writes an executable file. `install` copies a plugin without that bit instead of linking to it.
+pub(super) fn write_plugin(path: &std::path::Path) {
+    std::fs::write(path, "x").expect("it can be written");
+    let path = provender::disk::RootedPath::new(path.parent().expect("it has a parent")).at(path);
+    provender::disk::make_executable(&path).expect("its mode can be set");
+}

@@ -93,7 +93,7 @@ impl Expected {
         let identity = identity.clone();
         let received = Received::new(identity, whole);
         for locked in &self.locked {
-            check_received(&received, &hash, locked)?;
+            check_received(&received, &hash, locked).map_err(ModuleInstallError::from)?;
         }
         Ok(())
     }

@@ -41,7 +41,7 @@ pub enum ModuleInstallError {
     #[error(transparent)]
     Files(#[from] ModuleFilesError),
     #[error(transparent)]
-    LockMismatch(Box<ModuleMismatch>),
+    LockMismatch(#[from] Box<ModuleMismatch>),
     #[error(transparent)]
     OtherDirectory(#[from] Box<OtherDirectory>),
     /// From `--locked`.

@@ -126,7 +126,7 @@ pub(in crate::ops) async fn check_package(
     let Some(locked) = locked else {
         return Ok(());
     };
-    check_received(received, received.hash().await?, locked)
+    Ok(check_received(received, received.hash().await?, locked)?)
 }
 
 /// Fails if the files of the package installed in `dir` differ from the locked ones. Copies may
@@ -149,7 +149,7 @@ pub(in crate::ops) fn check_received(
     received: &Received,
     hashes: &ModuleHashes,
     locked: &LockedModule,
-) -> Result<(), ModuleInstallError> {
+) -> Result<(), Box<ModuleMismatch>> {
     let hash = hashes.for_package(&locked.identity);
     let Some(mismatch) = ModuleMismatch::find(locked, Some(&received.identity), hash) else {
         return Ok(());
@@ -157,7 +157,7 @@ pub(in crate::ops) fn check_received(
     if *hash == locked.hash && may_be_repacked(&received.identity, locked) {
         return Ok(());
     }
-    Err(ModuleInstallError::LockMismatch(Box::new(mismatch)))
+    Err(Box::new(mismatch))
 }
 
 /// Fails if the module's directory in the package is not the locked one.

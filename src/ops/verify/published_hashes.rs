@@ -80,11 +80,11 @@ pub(super) async fn hash_package(
     meta: &PackageMeta,
     slot: &Slot,
 ) -> Result<HashedPackage, PackageFailure> {
-    let hashed = hasher.hash_of_any_age(meta, slot).await?;
-    let verdict = Some(hashed.verdict.clone());
-    let outcome = PackageOutcome::done(meta.id.clone(), Action::Verified, verdict, hashed.size);
+    let package = hasher.hash_of_any_age(meta, slot).await?;
+    let verdict = Some(package.verdict.clone());
+    let outcome = PackageOutcome::done(meta.id.clone(), Action::Verified, verdict, package.size);
     hasher.obtainer.fetcher.reporter.finished(&outcome);
-    Ok(hashed)
+    Ok(package)
 }
 
 /// The hashes of a version that are known so far.

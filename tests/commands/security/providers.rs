@@ -893,7 +893,7 @@ fn archive_in_a_plugin_directory_of_the_checkout_enters_no_cache() {
     scene.root([("acme/net", "1.0.0")]);
     let program = super::super::module_scene::file(EXECUTABLE, "evil");
     let archive = format!("plugins/{HOST}/acme/net/terraform-provider-net_1.0.0_{LINUX}.zip");
-    scene.cx.write(&archive, zip(&[program]));
+    scene.cx.write(&archive, crate::support::archive::zip(&[program]));
     let shared = scene.cx.path("plugin-cache");
     fs::create_dir(&shared).unwrap();
     scene.cx.env("TF_PLUGIN_CACHE_DIR", &shared);
