@@ -7,7 +7,7 @@
 #![expect(clippy::print_stdout, reason = "this program is a conversation with its user")]
 
 /// The registry that the tests use, too.
-#[path = "../tests/support/mod.rs"]
+#[path = "../tests/it/support/mod.rs"]
 pub mod support;
 
 use std::env;

@@ -1,4 +1,4 @@
-//! Feeds `cli_configuration` of `tests/hostile_input/targets`.
+//! Feeds `cli_configuration` of `tests/it/hostile_input/targets`.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

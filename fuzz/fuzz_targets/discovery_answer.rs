@@ -1,4 +1,4 @@
-//! Feeds `discovery_answer` of `tests/hostile_input/targets`.
+//! Feeds `discovery_answer` of `tests/it/hostile_input/targets`.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

@@ -1,4 +1,4 @@
-//! Feeds `http_answers` of `tests/hostile_input/targets`.
+//! Feeds `http_answers` of `tests/it/hostile_input/targets`.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

@@ -1,4 +1,4 @@
-//! Feeds `lock_file` of `tests/hostile_input/targets`.
+//! Feeds `lock_file` of `tests/it/hostile_input/targets`.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

@@ -1,4 +1,4 @@
-//! Feeds `login_service` of `tests/hostile_input/targets`.
+//! Feeds `login_service` of `tests/it/hostile_input/targets`.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

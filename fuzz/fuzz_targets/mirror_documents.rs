@@ -1,4 +1,4 @@
-//! Feeds `mirror_documents` of `tests/hostile_input/targets`.
+//! Feeds `mirror_documents` of `tests/it/hostile_input/targets`.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

@@ -1,4 +1,4 @@
-//! Feeds `module_lock` of `tests/hostile_input/targets`.
+//! Feeds `module_lock` of `tests/it/hostile_input/targets`.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

@@ -1,4 +1,4 @@
-//! Feeds `module_source` of `tests/hostile_input/targets`.
+//! Feeds `module_source` of `tests/it/hostile_input/targets`.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

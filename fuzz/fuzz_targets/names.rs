@@ -1,4 +1,4 @@
-//! Feeds `names` of `tests/hostile_input/targets`.
+//! Feeds `names` of `tests/it/hostile_input/targets`.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

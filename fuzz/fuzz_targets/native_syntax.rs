@@ -1,4 +1,4 @@
-//! Feeds `native_syntax` of `tests/hostile_input/targets`.
+//! Feeds `native_syntax` of `tests/it/hostile_input/targets`.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

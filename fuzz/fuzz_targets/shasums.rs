@@ -1,4 +1,4 @@
-//! Feeds `shasums` of `tests/hostile_input/targets`.
+//! Feeds `shasums` of `tests/it/hostile_input/targets`.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

@@ -1,4 +1,4 @@
-//! Feeds `signature` of `tests/hostile_input/targets`.
+//! Feeds `signature` of `tests/it/hostile_input/targets`.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

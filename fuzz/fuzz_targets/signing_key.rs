@@ -1,4 +1,4 @@
-//! Feeds `signing_key` of `tests/hostile_input/targets`.
+//! Feeds `signing_key` of `tests/it/hostile_input/targets`.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

@@ -1,6 +1,6 @@
 //! The parsers of hostile input, for libFuzzer.
 
-#[path = "../../tests/hostile_input/targets/mod.rs"]
+#[path = "../../tests/it/hostile_input/targets/mod.rs"]
 mod targets;
 
 use targets::{TARGETS, Target};

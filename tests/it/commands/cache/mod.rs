@@ -1,0 +1,13 @@
+//! `cache`, and how other commands use the package cache and the plugin cache.
+
+mod damage;
+mod maintenance;
+#[cfg(unix)]
+mod modules;
+mod offline;
+mod plugin_cache;
+mod plugin_cache_lock;
+mod processes;
+#[cfg(unix)]
+mod restored;
+mod reuse;

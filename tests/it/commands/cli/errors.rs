@@ -1,0 +1,256 @@
+//! What users read when something is wrong with a host, a registry or what it offers.
+
+use std::net::{TcpListener, TcpStream};
+
+use crate::commands::scene::{Scene, shows};
+use crate::support::registry::paths;
+use crate::support::server::Transport;
+use crate::support::{Fault, ProviderSpec, Reply, TestRegistry, TestServer, When};
+
+const NET: &str = "registry.example.test/acme/net";
+
+#[test]
+fn host_that_refuses_connections() {
+    let scene = Scene::usual();
+    // The near end of a connection: taken as long as it lives, and nobody listens there.
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let taken = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+    let port = taken.local_addr().unwrap().port();
+    let address = format!("localhost:{port}/acme/net");
+    shows(
+        &scene.run(["versions", &address]),
+        "code: 13
+--- stdout
+--- stderr
+error: cannot find the versions of `localhost:[PORT]/acme/net`
+  caused by: cannot find the provider registry of `localhost:[PORT]`
+  caused by: cannot discover the services of `localhost:[PORT]`
+  caused by: no complete response from `https://localhost:[PORT]/.well-known/terraform.json` after 2 tries
+  caused by: the connection was refused
+  caused by: Connection refused (os error 111)
+
+hint: check the host and port, and `HTTPS_PROXY` if you need a proxy
+",
+    );
+}
+
+#[test]
+fn dead_host_is_asked_once_and_reported_once() {
+    let scene = Scene::usual();
+    let server = TestServer::empty();
+    server.fault(paths::DISCOVERY, Fault::retry_after(503, "0"));
+    let host = server.host();
+    let names = ["a", "b", "c"];
+    let providers =
+        names.map(|name| format!("    {name} = {{ source = \"{host}/acme/{name}\" }}\n"));
+    let providers = providers.concat();
+    let text = format!(
+        "terraform {{\n  required_providers {{\n{providers}  }}\n}}\nmodule \"m\" {{\n  source = \"{host}/acme/m/any\"\n}}\n"
+    );
+    scene.cx.write("main.tf", &text);
+    for (arguments, verb) in
+        [(&["lock"][..], ""), (&["lock", "--recursive"], "cannot lock the root modules `.`, `b`: ")]
+    {
+        server.clear_requests();
+        let outcome = scene.cx.run(arguments).expect_code(13);
+        let causes = outcome.stderr.matches("answered 503").count();
+        assert_eq!(causes, 1, "{outcome}");
+        for name in names {
+            let provider = format!("`localhost:[PORT]/acme/{name}`");
+            let message = format!("error: {verb}cannot find the versions of {provider}\n");
+            assert!(outcome.stderr.contains(&message), "{outcome}");
+        }
+        let module = outcome.stderr.matches("cannot lock module `m`").count();
+        assert_eq!(module, 1, "{outcome}");
+        assert_eq!(server.requests_for(paths::DISCOVERY).len(), 2);
+        scene.cx.write("b/main.tf", &text);
+    }
+}
+
+#[test]
+fn host_without_a_provider_registry() {
+    let scene = Scene::usual();
+    let server = TestServer::empty();
+    let document = serde_json::json!({ "modules.v1": "/v1/modules/" });
+    server.route(paths::DISCOVERY, Reply::json(&document));
+    let address = format!("{}/acme/net", server.host());
+    shows(
+        &scene.run(["versions", &address]),
+        r#"code: 12
+--- stdout
+--- stderr
+error: cannot find the versions of `localhost:[PORT]/acme/net`
+  caused by: cannot find the provider registry of `localhost:[PORT]`
+  caused by: host `localhost:[PORT]` does not offer a registry of this kind (`providers.v1`)
+
+hint: check the hostname in the address, or set the registry's URL in a `host "localhost:[PORT]"` block of the CLI configuration
+"#,
+    );
+}
+
+#[test]
+fn host_without_discovery_offers_nothing() {
+    let scene = Scene::usual();
+    let server = TestServer::empty();
+    let address = format!("{}/acme/net", server.host());
+    scene.run(["versions", &address]).expect_code(12);
+}
+
+#[test]
+fn discovery_is_tried_four_times() {
+    let mut scene = Scene::usual();
+    scene.cx.env_remove("TF_REGISTRY_DISCOVERY_RETRY");
+    let address = format!("{}/acme/net", scene.registry.host());
+    for (failures, code) in [(3, 0), (4, 13)] {
+        scene.registry.clear_requests();
+        scene.registry.clear_faults();
+        let busy = Fault::retry_after(503, "0");
+        scene.registry.fault_when(paths::DISCOVERY, When::First(failures), busy);
+        scene.run(["versions", &address]).expect_code(code);
+        assert_eq!(scene.registry.requests_for(paths::DISCOVERY).len(), 4);
+    }
+}
+
+#[test]
+fn certificate_of_an_unknown_authority() {
+    let builder = TestRegistry::builder().transport(Transport::UntrustedTls);
+    let scene = Scene::built(builder.provider(ProviderSpec::new("acme/net").version("1.0.0")));
+    shows(
+        &scene.run(["versions", NET]),
+        "code: 13
+--- stdout
+--- stderr
+error: cannot find the versions of `registry.example.test/acme/net`
+  caused by: cannot get the versions of `registry.example.test/acme/net`
+  caused by: no complete response from `https://localhost:[PORT]/v1/providers/acme/net/versions`
+  caused by: the server's certificate was issued by an authority that is not trusted
+  caused by: invalid peer certificate: UnknownIssuer
+
+hint: to trust a self-signed certificate or a private authority, set `SSL_CERT_FILE` as for the tools, or pass `--ca-file PEM`
+",
+    );
+}
+
+#[test]
+fn provider_that_the_registry_does_not_know() {
+    shows(
+        &Scene::usual().mirror(["registry.example.test/acme/dns"]),
+        "code: 12
+--- stdout
+1 failure
+--- stderr
+error: cannot find the versions of `registry.example.test/acme/dns`
+  caused by: the registry of `registry.example.test` has no provider `registry.example.test/acme/dns` (404 from `https://localhost:[PORT]/v1/providers/acme/dns/versions`)
+
+hint: check the address; a private registry may hide `registry.example.test/acme/dns` from requests without a token
+",
+    );
+}
+
+#[test]
+fn no_version_that_meets_the_constraint() {
+    shows(
+        &Scene::usual().mirror(["registry.example.test/acme/net@~>3.0"]),
+        "code: 12
+--- stdout
+1 failure
+--- stderr
+error: no version of `registry.example.test/acme/net` matches `~> 3.0`
+
+hint: the newest version is 2.0.0; run `provender versions registry.example.test/acme/net` to list all versions
+",
+    );
+}
+
+#[test]
+fn only_prereleases() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0-beta1");
+    shows(
+        &Scene::of([net]).mirror([NET]),
+        "code: 12
+--- stdout
+1 failure
+--- stderr
+error: all versions of `registry.example.test/acme/net` are prereleases
+
+hint: the newest version is 1.0.0-beta1; run `provender versions registry.example.test/acme/net` to list all versions
+hint: a prerelease is only selected by its exact version, e.g. `@1.0.0-beta1`
+",
+    );
+}
+
+#[test]
+fn platform_that_only_an_older_version_has() {
+    let net =
+        ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0").platforms(["darwin_arm64"]);
+    shows(
+        &Scene::of([net]).mirror([NET]),
+        "code: 12
+--- stdout
+1 failure
+--- stderr
+failed `registry.example.test/acme/net` 2.0.0 for `linux_amd64`
+error: cannot mirror `registry.example.test/acme/net` 2.0.0 for `linux_amd64`
+  caused by: `registry.example.test/acme/net` 2.0.0 is not published for `linux_amd64`
+
+hint: 2.0.0 is published for: darwin_arm64
+hint: the newest version listed for `linux_amd64` is 1.0.0
+",
+    );
+}
+
+#[test]
+fn protocol_that_the_tools_do_not_speak() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0").protocols(["7.0"]);
+    shows(
+        &Scene::of([net]).mirror([NET]),
+        "code: 12
+--- stdout
+1 failure
+--- stderr
+failed `registry.example.test/acme/net` 2.0.0 for `linux_amd64`
+error: cannot mirror `registry.example.test/acme/net` 2.0.0 for `linux_amd64`
+  caused by: `registry.example.test/acme/net` 2.0.0 for `linux_amd64` uses plugin protocol 7.0, but `terraform` and `tofu` support >= 5.0.0, < 7.0.0
+
+hint: the newest supported version is 1.0.0
+",
+    );
+}
+
+#[test]
+fn malformed_answer_of_a_registry() {
+    let scene = Scene::usual();
+    let html = Reply::body("<html>").header("Content-Type", "text/html");
+    scene.registry.fault(&paths::versions("acme/net"), Fault::Reply(html));
+    shows(
+        &scene.run(["versions", NET]),
+        "code: 13
+--- stdout
+--- stderr
+error: cannot find the versions of `registry.example.test/acme/net`
+  caused by: the registry's answer for the versions of `registry.example.test/acme/net` (`https://localhost:[PORT]/v1/providers/acme/net/versions`) is malformed
+  caused by: not valid JSON
+  caused by: expected value at line 1 column 1
+
+hint: this is a bug in the registry; report it to its operator
+",
+    );
+}
+
+#[test]
+fn registry_in_trouble() {
+    let scene = Scene::usual();
+    scene.registry.fault(&paths::versions("acme/net"), Fault::status(502));
+    shows(
+        &scene.run(["versions", NET]),
+        "code: 13
+--- stdout
+--- stderr
+error: cannot find the versions of `registry.example.test/acme/net`
+  caused by: the registry answered 502 for the versions of `registry.example.test/acme/net` (`https://localhost:[PORT]/v1/providers/acme/net/versions`), expected 200
+
+hint: the registry has a problem; try again later
+",
+    );
+    assert_eq!(scene.registry.requests_for(&paths::versions("acme/net")).len(), 2);
+}

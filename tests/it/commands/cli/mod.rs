@@ -1,0 +1,10 @@
+//! What all commands share: arguments, settings, output and errors.
+
+mod errors;
+mod hints;
+mod other_tools;
+mod output;
+#[cfg(unix)]
+mod project_file;
+mod tool_choice;
+mod usage;

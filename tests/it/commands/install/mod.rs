@@ -1,0 +1,22 @@
+//! `install`.
+
+mod directory;
+#[cfg(unix)]
+mod linked_configuration;
+mod locked;
+#[cfg(unix)]
+mod locked_checks;
+#[cfg(unix)]
+mod module_processes;
+#[cfg(unix)]
+pub(super) mod modules;
+mod native_syntax;
+mod plugin_dir;
+pub(super) mod provider_archives;
+mod recursive;
+mod requirements;
+mod root;
+#[cfg(unix)]
+mod single_module;
+#[cfg(unix)]
+mod source_values;

@@ -1,0 +1,99 @@
+//! Configurations that are easily misread: which modules are installed for them.
+
+use serde_json::Value;
+
+use crate::commands::scene::{Scene, module, shows};
+
+/// The keys in the record of modules.
+fn installed(scene: &Scene) -> Vec<String> {
+    let manifest = scene.cx.read(".terraform/modules/modules.json");
+    let manifest: Value = serde_json::from_str(&manifest).unwrap();
+    let records = manifest["Modules"].as_array().unwrap().iter();
+    records.map(|it| it["Key"].as_str().unwrap().to_owned()).collect()
+}
+
+#[test]
+fn modules_are_called_by_configuration_alone() {
+    let scene = Scene::usual();
+    for dir in ["real", "planted"] {
+        scene.cx.write(&format!("{dir}/main.tf"), "");
+    }
+    // A directory without configuration is a module, too.
+    scene.cx.write("empty/README.md", "");
+    let planted = "module \"planted\" {\n  source = \"./planted\"\n}\n";
+    for (what, text) in [
+        (
+            "what follows a heredoc's marker",
+            &*format!("locals {{\n  a = <<EOT\nEOT\"\n}}\n{planted}EOT # no\nEOT\n}}\n"),
+        ),
+        (
+            "heredocs in a call",
+            &format!("locals {{\n  a = f(<<A\n)\n}}\n{planted}A\n, <<A\nA\n  )\n}}\n"),
+        ),
+        (
+            "a heredoc in an interpolation",
+            &format!("locals {{\n  a = \"${{<<A\n}}\"\n}}\n{planted}A\n}}\"\n}}\n"),
+        ),
+        ("comments", &format!("/*\n{planted}*/ # /*\nlocals {{ /* }} */ }}\n")),
+        (
+            "lines that end in `{ for` and behind `!`",
+            "locals {\n  a = { for\n    k in [] :\n    k\n    => k }\n  b = (!\n    true)\n}\n",
+        ),
+        ("a key that occurs twice", "locals {\n  a = { b = 1, b = 2 }\n}\n"),
+        ("a block of a newer release", "symbols \"a\" {\n  b \"c\" {}\n}\n"),
+        ("an expression that nobody needs", "output \"a\" {\n  value = 1 ** 2\n}\n"),
+    ] {
+        let calls = "module \"empty\" {\n  source = \"./empty\"\n}\nmodule \"real\" {\n  source  = \"./real\"\n  version = null\n}\n";
+        scene.cx.write("main.tf", format!("{text}{calls}"));
+        let outcome = scene.install(["--modules-only"]);
+        assert_eq!(outcome.code, 0, "{what}\n{outcome}");
+        assert_eq!(installed(&scene), ["", "empty", "real"], "{what}");
+    }
+}
+
+#[test]
+fn blocks_of_newer_releases_are_noted() {
+    let scene = Scene::usual();
+    scene.cx.write("main.tf", "output \"a\" {}\n\nsymbols \"a\" {}\n");
+    scene.cx.write("a.tf.json", "{\"//\": \"x\", \"symbols\": {}}");
+    shows(
+        &scene.install(["-v", "--modules-only"]),
+        "code: 0
+--- stdout
+nothing to do
+--- stderr
+[TEMP]/place/a.tf.json:1:24: skipped a block of an unknown type
+[TEMP]/place/main.tf:3:1: skipped a block of an unknown type
+",
+    );
+}
+
+#[test]
+fn tests_may_call_examples_of_the_module() {
+    let scene = Scene::usual();
+    scene.cx.write("main.tf", module([("acme/net", "1.0.0")]));
+    let run = "run \"basic\" {\n  module {\n    source = \"./examples/basic\"\n  }\n}\n";
+    scene.cx.write("tests/a.tftest.hcl", run);
+    let example = "module \"this\" {\n  source = \"../../\"\n}\n";
+    scene.cx.write("examples/basic/main.tf", example);
+    scene.install([]).expect_code(0);
+    let keys = ["", "test.tests.a.basic", "test.tests.a.basic.this"];
+    assert_eq!(installed(&scene), keys);
+    scene.run(["lock"]).expect_code(0);
+    scene.mirror(["--root", "."]).expect_code(0);
+}
+
+#[test]
+fn a_syntax_error_is_shown_with_its_place() {
+    let scene = Scene::usual();
+    scene.cx.write("main.tf", "module \"a\" {\n  source = \"./a\" +\n}\n");
+    shows(
+        &scene.install([]),
+        "code: 1
+--- stdout
+--- stderr
+error: the configuration in `[TEMP]/place` is invalid
+  [TEMP]/place/main.tf:2:19: syntax error: expected a value
+",
+    );
+}

@@ -1,0 +1,119 @@
+//! Provider archives with correct checksums and signatures, but unusual or invalid content.
+
+use crate::commands::scene::{LINUX, Scene, shows, without_random_names};
+use crate::support::archive::{Member, release, zip};
+use crate::support::{Outcome, ProviderSpec, tree};
+
+pub(crate) const NET: &str = "registry.example.test/acme/net@1.0.0";
+
+pub(crate) fn member(name: &str, mode: u32, content: &[u8]) -> Member {
+    Member { name: name.to_owned(), mode, content: content.to_vec() }
+}
+
+/// A scene whose `acme/net` is this archive on Linux.
+pub(crate) fn serving(archive: Vec<u8>) -> Scene {
+    let net = ProviderSpec::new("acme/net").version("1.0.0");
+    Scene::of([net.archive(LINUX, archive)])
+}
+
+/// Installs and mirrors the archive; both must refuse it and leave no file anywhere but the list of what
+/// the run wanted, names of locks and the cache's tag.
+pub(crate) fn refused_everywhere(archive: Vec<u8>) -> Outcome {
+    let scene = serving(archive);
+    let before = tree::names(&scene.cx.path(""));
+    let outcome = scene.install(["--dir", "plugins", NET]).expect_code(10);
+    scene.mirror([NET]).expect_code(10);
+    let files: Vec<String> = tree::names(&scene.cx.path(""))
+        .into_iter()
+        .filter(|name| !name.ends_with('/') && !before.contains(name))
+        .filter(|name| !name.ends_with(".provender.lock"))
+        .filter(|name| !name.contains("/wanted/"))
+        .filter(|name| !name.contains("/v1/locks/") && !name.ends_with("/CACHEDIR.TAG"))
+        .collect();
+    assert_eq!(files, [""; 0], "{outcome}");
+    outcome
+}
+
+#[test]
+fn bytes_that_are_no_archive() {
+    let outcome = refused_everywhere(b"this is no zip".to_vec());
+    shows(
+        &without_random_names(&outcome),
+        "code: 10
+--- stdout
+1 failure
+--- stderr
+failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+  caused by: the archive is not a valid zip file
+  caused by: Missing end of central directory
+
+hint: do not use this package: it was published broken or damaged in storage; report it to its source
+",
+    );
+}
+
+#[test]
+fn archive_without_files() {
+    shows(
+        &refused_everywhere(zip(&[]).to_vec()),
+        "code: 10
+--- stdout
+1 failure
+--- stderr
+failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+  caused by: the archive is empty
+
+hint: do not use this package: it was published broken or damaged in storage; report it to its source
+",
+    );
+}
+
+#[test]
+fn archive_without_the_executable() {
+    let archive = zip(&[member("README.md", 0o644, b"x")]).to_vec();
+    shows(
+        &refused_everywhere(archive),
+        "code: 10
+--- stdout
+1 failure
+--- stderr
+failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+  caused by: the archive has no executable named `terraform-provider-net`
+
+hint: do not use this package: it was published broken or damaged in storage; report it to its source
+",
+    );
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn odd_entries_are_installed_kept_and_verified() {
+    let mut members = release("net", "1.0.0", "5", 64);
+    let names = ["./LICENSE.txt", "license.txt", "docs\\a.md", "Icon\r", "caf@@@@"];
+    members.extend(names.map(|name| member(name, 0o644, b"x")));
+    // The zip writer only takes UTF-8.
+    let mut archive = zip(&members).to_vec();
+    while let Some(at) = archive.windows(4).position(|part| part == b"@@@@") {
+        archive[at] = 0xe9;
+    }
+    let scene = serving(archive);
+    scene.root([("acme/net", "")]);
+    scene.install([]).expect_code(0);
+    scene.run(["verify", "--platform", LINUX]).expect_code(0);
+    let again = scene.install([]).expect_code(0);
+    assert!(again.stdout.contains("kept 1 provider"), "{again}");
+}
+
+#[test]
+fn no_browser_takes_a_signed_document_of_a_mirror_for_a_page() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0");
+    let scene = Scene::of([net.edit_sums(|sums| format!("{sums}\n<script>evil()</script>\n"))]);
+    scene.install(["--dir", "plugins", NET]).expect_code(0);
+    let outcome = scene.mirror([NET]).expect_code(10);
+    assert!(outcome.stderr.contains("could serve it as a page"), "{outcome}");
+    let names = tree::names(&scene.cx.work());
+    assert!(!names.iter().any(|name| name.ends_with("SHA256SUMS")), "{names:?}");
+}

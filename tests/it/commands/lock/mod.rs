@@ -1,0 +1,6 @@
+//! `lock`, and the lock files of providers and modules.
+
+mod line_ends;
+mod module_tree;
+pub(super) mod modules;
+mod providers;

@@ -1,0 +1,265 @@
+//! `mirror`: the ordinary run, the second run, `--check`, `--dry-run`.
+
+use std::fs;
+
+use crate::commands::scene::{HOST, LINUX, Scene, shows};
+use crate::support::registry::paths;
+use crate::support::{ProviderSpec, Signing};
+
+const NET: &str = "registry.example.test/acme/net";
+
+/// Whether there is nothing in the mirror but directories.
+fn holds_no_files(scene: &Scene) -> bool {
+    scene.names("mirror").iter().all(|name| name.ends_with('/'))
+}
+
+#[test]
+fn address_is_mirrored_with_its_record_and_views() {
+    let scene = Scene::usual();
+    shows(
+        &scene.mirror([NET]),
+        "code: 0
+--- stdout
+mirrored 1 package (1.3 KiB)
+--- stderr
+mirrored `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
+",
+    );
+    let zh = scene.registry.zh("acme/net", "2.0.0", LINUX);
+    let record = format!("records/2.0.0/2.0.0_{LINUX}_{}.json", zh.trim_start_matches("zh:"));
+    let named = |name| format!("{HOST}/acme/net/{name}");
+    assert_eq!(
+        scene.names("mirror"),
+        [
+            "2.0.0.json",
+            "2.0.0/download/linux/amd64",
+            "index.json",
+            &record,
+            "terraform-provider-net_2.0.0_SHA256SUMS",
+            "terraform-provider-net_2.0.0_SHA256SUMS.sig",
+            "terraform-provider-net_2.0.0_linux_amd64.zip",
+            "versions",
+        ]
+        .map(named)
+    );
+    let archive = scene.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
+    let published = scene.registry.archive_bytes("acme/net", "2.0.0", LINUX);
+    assert!(fs::read(archive).unwrap() == published);
+}
+
+#[test]
+fn second_run_fetches_nothing() {
+    let scene = Scene::usual();
+    scene.mirror([NET]).expect_code(0);
+    let before = scene.names("mirror");
+    scene.registry.clear_requests();
+    shows(
+        &scene.mirror([NET]),
+        "code: 0
+--- stdout
+kept 1 package (1.3 KiB)
+--- stderr
+",
+    );
+    // Which version is the newest has to be asked; nothing else.
+    assert_eq!(scene.registry.request_lines(), ["GET /v1/providers/acme/net/versions"]);
+    assert_eq!(scene.names("mirror"), before);
+}
+
+#[test]
+fn kept_packages_are_told_with_verbose() {
+    let scene = Scene::usual();
+    scene.mirror([NET]).expect_code(0);
+    let outcome = scene.mirror(["-v", NET]).expect_code(0);
+    assert!(outcome.stderr.contains("kept `registry.example.test/acme/net` 2.0.0"), "{outcome}");
+}
+
+#[test]
+fn check_repairs_a_damaged_archive_of_the_right_size() {
+    let scene = Scene::usual();
+    scene.mirror([NET]).expect_code(0);
+    let archive = scene.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
+    let good = fs::read(&archive).unwrap();
+    let mut damaged = good.clone();
+    damaged[100] ^= 1;
+    fs::write(&archive, &damaged).unwrap();
+    scene.mirror([NET]).expect_code(0);
+    assert!(fs::read(&archive).unwrap() == damaged, "the size alone does not tell");
+    shows(
+        &scene.mirror(["--check", NET]),
+        "code: 0
+--- stdout
+mirrored 1 package (1.3 KiB)
+--- stderr
+mirrored `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
+",
+    );
+    assert!(fs::read(&archive).unwrap() == good);
+}
+
+#[test]
+fn link_in_place_of_an_archive_is_replaced() {
+    let scene = Scene::usual();
+    scene.mirror([NET]).expect_code(0);
+    let archive = scene.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
+    let elsewhere = scene.cx.path("elsewhere.zip");
+    fs::rename(&archive, &elsewhere).unwrap();
+    std::os::unix::fs::symlink(&elsewhere, &archive).unwrap();
+    scene.mirror([NET]).expect_code(0);
+    assert!(archive.symlink_metadata().unwrap().is_file());
+}
+
+#[test]
+fn archive_of_another_size_is_fetched_again() {
+    let scene = Scene::usual();
+    scene.mirror([NET]).expect_code(0);
+    let archive = scene.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
+    let good = fs::read(&archive).unwrap();
+    fs::write(&archive, &good[..100]).unwrap();
+    scene.mirror([NET]).expect_code(0);
+    assert!(fs::read(&archive).unwrap() == good);
+}
+
+#[test]
+fn dry_run_tells_sizes_without_fetching_and_changes_nothing() {
+    let scene = Scene::usual();
+    scene.mirror(["registry.example.test/acme/net@1.0.0"]).expect_code(0);
+    let before = scene.names("mirror");
+    scene.registry.clear_requests();
+    shows(
+        &scene.mirror(["--dry-run", "--all-versions", NET]),
+        "code: 0
+--- stdout
+action  address                         version  platform     size
+keep    registry.example.test/acme/net  1.0.0    linux_amd64  1.3 KiB
+fetch   registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB
+fetch   registry.example.test/acme/net  2.0.0    linux_amd64  1.3 KiB
+would fetch 2 packages (2.7 KiB), kept 1 package (1.3 KiB)
+--- stderr
+",
+    );
+    let archives = scene.registry.request_lines().into_iter().filter(|it| it.contains(".zip"));
+    let is_head = |line: &String| line.starts_with("HEAD ");
+    let (heads, others): (Vec<_>, Vec<_>) = archives.partition(is_head);
+    assert_eq!((heads.len(), others), (2, Vec::new()));
+    assert_eq!(scene.names("mirror"), before);
+}
+
+#[test]
+fn dry_run_of_many_packages_asks_for_a_bounded_number_of_sizes() {
+    let versions = (0..120).map(|number| format!("1.{number}.0"));
+    let net = versions.fold(ProviderSpec::new("acme/net"), |net, version| net.version(&version));
+    let scene = Scene::of([net]);
+    let outcome = scene.mirror(["--dry-run", "--all-versions", NET]).expect_code(0);
+    assert!(outcome.stdout.contains("would fetch 120 packages (at least "), "{outcome}");
+    let lines = scene.registry.request_lines();
+    assert_eq!(lines.iter().filter(|line| line.starts_with("HEAD ")).count(), 100);
+}
+
+#[test]
+fn dry_run_into_nowhere_makes_no_directory() {
+    let scene = Scene::usual();
+    scene.mirror(["--dry-run", NET]).expect_code(0);
+    assert!(!scene.cx.work().join("mirror").exists());
+}
+
+#[test]
+fn packages_with_checksums_alone_are_mirrored_unless_a_signature_is_required() {
+    // Only OpenTofu's own registry may list no keys.
+    let net = ProviderSpec::new("acme/net").version("1.0.0").signing(Signing::NoKeys);
+    let mut scene = Scene::of([net]);
+    scene.cx.config(&scene.registry.host_block("registry.opentofu.org"));
+    let address = "registry.opentofu.org/acme/net";
+    let refused = scene.mirror(["--tool", "tofu", "--require-signature", address]);
+    shows(
+        &refused,
+        "code: 10
+--- stdout
+1 failure
+--- stderr
+failed `acme/net` 1.0.0 for `linux_amd64`
+error: cannot mirror `registry.opentofu.org/acme/net` 1.0.0 for `linux_amd64`
+  caused by: the package is not signed, and `--require-signature` is set
+
+hint: leave out `--require-signature` if checksums are enough
+",
+    );
+    assert!(holds_no_files(&scene));
+    shows(
+        &scene.mirror(["--tool", "tofu", address]),
+        "code: 0
+--- stdout
+mirrored 1 package (1.3 KiB)
+--- stderr
+mirrored `acme/net` 1.0.0 for `linux_amd64` (checksum only, 1.3 KiB)
+",
+    );
+    // What was mirrored by its checksum is no reason to let it pass later.
+    scene.mirror(["--tool", "tofu", "--require-signature", address]).expect_code(10);
+}
+
+#[test]
+fn provider_without_keys_is_refused_elsewhere() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0").signing(Signing::NoKeys);
+    let scene = Scene::of([net]);
+    let outcome = scene.mirror([NET]);
+    assert!(holds_no_files(&scene));
+    shows(
+        &outcome,
+        "code: 10
+--- stdout
+1 failure
+--- stderr
+failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+  caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
+  caused by: the signature is by key `[KEY]`, and the registry lists no key for it
+
+hint: if the publisher has a new key, ask them to add it to the registry, then try again
+",
+    );
+}
+
+#[test]
+fn sums_and_signature_are_asked_for_once_a_version() {
+    let scene = Scene::usual();
+    let outcome = scene.mirror(["--platform", "darwin_arm64", NET]);
+    outcome.expect_code(0);
+    for path in [paths::sums("acme/net", "2.0.0"), paths::signature("acme/net", "2.0.0")] {
+        assert_eq!(scene.registry.requests_for(&path).len(), 1, "{path}");
+    }
+}
+
+#[test]
+fn processes_that_fill_one_mirror_fetch_each_package_once() {
+    let net = ProviderSpec::new("acme/net").payload_size(300_000);
+    let scene = Scene::of([net.version("1.0.0"), ProviderSpec::new("acme/dns").version("2.0.0")]);
+    let addresses = ["acme/net", "acme/dns"].map(|address| format!("{HOST}/{address}"));
+    let [net, dns] = addresses.each_ref().map(String::as_str);
+    let running = [(); 20].map(|()| scene.start_mirror([net, dns]));
+    for process in running {
+        process.wait().expect_code(0);
+    }
+    assert_eq!(scene.downloads("acme/net", "1.0.0"), 1);
+    assert_eq!(scene.downloads("acme/dns", "2.0.0"), 1);
+    scene.run(["verify", "--mirror", "mirror"]).expect_code(0);
+}
+
+#[test]
+fn an_archive_that_a_killed_run_has_put_there_is_not_fetched_again() {
+    let scene = Scene::usual();
+    let address = format!("{HOST}/acme/net@1.0.0");
+    scene.mirror([&address]).expect_code(0);
+    let provider = scene.mirrored("net");
+    for name in fs::read_dir(&provider).unwrap() {
+        let path = name.unwrap().path();
+        if path.is_dir() {
+            fs::remove_dir_all(path).unwrap();
+        } else if path.extension().is_none_or(|it| it != "zip") {
+            fs::remove_file(path).unwrap();
+        }
+    }
+    scene.mirror([&address]).expect_code(0);
+    assert_eq!(scene.downloads("acme/net", "1.0.0"), 1);
+    scene.run(["verify", "--mirror", "mirror"]).expect_code(0);
+}

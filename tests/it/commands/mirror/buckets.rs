@@ -1,0 +1,273 @@
+//! Mirrors in buckets: the commands do the same as with a directory, against an object store in the test process.
+
+use std::fs;
+
+use crate::commands::scene::{HOST, LINUX, Scene, taken_over};
+use crate::support::other_store::OtherStore;
+use crate::support::registry::paths;
+use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestBucket, TestServer};
+
+/// The payload of a package that is uploaded in several parts.
+pub(super) const LARGE: usize = 9 << 20;
+
+/// A scene with an empty bucket, and a registry with `acme/net` in these versions.
+pub(super) fn scene<const N: usize>(versions: [&str; N]) -> (Scene, TestBucket) {
+    let net = versions.into_iter().fold(ProviderSpec::new("acme/net"), ProviderSpec::version);
+    let mut scene = Scene::of([net]);
+    let bucket = TestBucket::start(&mut scene.cx);
+    (scene, bucket)
+}
+
+pub(super) fn mirror(scene: &Scene, to: &str, more: &[&str]) -> Outcome {
+    let address = format!("{HOST}/acme/net");
+    let mut arguments = vec!["mirror", &address, "--to", to, "--platform", LINUX, "--all-versions"];
+    arguments.extend(more);
+    scene.cx.run(arguments)
+}
+
+#[test]
+fn bucket_has_the_files_that_a_directory_would_have() {
+    let (scene, bucket) = scene(["1.0.0", "1.1.0+b1"]);
+    mirror(&scene, &bucket.url("some/prefix"), &[]).expect_code(0);
+    mirror(&scene, "mirror", &[]).expect_code(0);
+    let names = scene.names("mirror");
+    for name in &names {
+        let object = bucket.get(&format!("some/prefix/{name}"));
+        let object = object.unwrap_or_else(|| panic!("{name} is not in {:#?}", bucket.keys()));
+        if !name.contains("/records/") {
+            let file = fs::read(scene.cx.work().join("mirror").join(name)).unwrap();
+            assert!(object.body == file, "{name}");
+        }
+        let (content_type, cache) = match name.rsplit_once('.') {
+            Some((_, "json")) => ("application/json", "max-age=60"),
+            Some((_, "zip")) => ("application/zip", "max-age=31536000, immutable"),
+            _ => ("application/octet-stream", "max-age=60"),
+        };
+        assert_eq!(
+            (&*object.content_type, &*object.cache_control),
+            (content_type, cache),
+            "{name}"
+        );
+        // S3 reads a `+` in the path of a request as a space.
+        assert!(bucket.get(&format!("some/prefix/{}", name.replace('+', " "))).is_some());
+    }
+    let others =
+        bucket.keys().into_iter().filter(|key| !key.contains(' ') && !key.contains("/wanted/"));
+    assert_eq!(others.count(), names.len());
+}
+
+#[test]
+fn bucket_is_listed_verified_and_read_like_a_directory() {
+    let (scene, bucket) = scene(["1.0.0", "1.1.0+b1", "1.2.0-Beta1"]);
+    is_read_like_a_directory(&scene, &bucket.url("mirror"));
+}
+
+/// Fills a new mirror at `url` with the three versions of such a scene.
+pub(super) fn is_read_like_a_directory(scene: &Scene, url: &str) {
+    mirror(scene, url, &["--include-prereleases"]).expect_code(0);
+    mirror(scene, "mirror", &["--include-prereleases"]).expect_code(0);
+    scene.registry.clear_requests();
+    let list = |mirror: &str| scene.run(["list", "--mirror", mirror]).expect_code(0).stdout;
+    assert_eq!(list(url), list("mirror"));
+    let verified = scene.run(["verify", "--mirror", url, "--require-signature"]).expect_code(0);
+    assert!(verified.stdout.contains("verified 3 packages"), "{verified}");
+    for version in ["1.0.0", "1.1.0+b1", "1.2.0-Beta1"] {
+        scene.root([("acme/net", version)]);
+        scene.install(["--from", url, "--upgrade"]).expect_code(0);
+        assert!(scene.installed_in(".", version, "LICENSE.txt").is_file(), "{version}");
+    }
+    let lock = ["lock", "--from", url, "--platform", LINUX];
+    scene.run(lock).expect_code(0);
+    scene
+        .run(["verify", "--mirror", url, "--lock", ".terraform.lock.hcl", "--platform", LINUX])
+        .expect_code(0);
+    let copy = ["mirror", "--from", url, "--to", "copy"];
+    scene.run(copy).expect_code(0);
+    assert_eq!(list("copy"), list("mirror"));
+    assert_eq!(scene.registry.request_lines(), [""; 0]);
+}
+
+#[test]
+fn damaged_bucket_is_reported_and_repaired() {
+    let (scene, bucket) = scene(["1.0.0"]);
+    let url = bucket.url("mirror");
+    mirror(&scene, &url, &[]).expect_code(0);
+    let provider = format!("mirror/{HOST}/acme/net");
+    let archive = format!("{provider}/terraform-provider-net_1.0.0_{LINUX}.zip");
+    let size = bucket.get(&archive).unwrap().body.len();
+    bucket.put(&archive, vec![0; size]);
+    bucket.put(&format!("{provider}/index.json"), "{}");
+    bucket.put(&format!("{provider}/page.html"), "<html>");
+    let found = scene.run(["verify", "--mirror", &url]).expect_code(10);
+    for name in ["index.json", "page.html", "linux_amd64.zip"] {
+        let place = format!("{url}/{HOST}/acme/net");
+        assert!(found.stdout.contains(name) && found.stdout.contains(&place), "{found}");
+    }
+    scene.run(["verify", "--mirror", &url, "--fix"]);
+    let left = scene.run(["verify", "--mirror", &url]);
+    assert!(left.stdout.contains("page.html") && !left.stdout.contains("index.json"), "{left}");
+}
+
+#[test]
+fn pruned_version_leaves_the_bucket_and_comes_back() {
+    let (scene, bucket) = scene(["1.0.0", "1.1.0"]);
+    let url = bucket.url("mirror");
+    mirror(&scene, &url, &[]).expect_code(0);
+    let versions = || bucket.get(&format!("mirror/{HOST}/acme/net/index.json")).map(|it| it.body);
+    let before = versions();
+    scene.root([("acme/net", "1.1.0")]);
+    scene.cx.write("provender.hcl", "");
+    scene.run(["lock", "--platform", LINUX]).expect_code(0);
+    let prune = ["prune", "--mirror", &url, "--wanted-within", "0d", "--apply"];
+    let pruned = scene.run(prune).expect_code(0);
+    assert!(pruned.stdout.contains("removed 1 package"), "{pruned}");
+    assert_ne!(versions(), before);
+    let archive = format!("terraform-provider-net_1.0.0_{LINUX}.zip");
+    let places = || {
+        let keys = bucket.keys().into_iter().filter(|key| key.ends_with(&archive));
+        keys.map(|key| key.contains("/withheld/")).collect::<Vec<_>>()
+    };
+    assert_eq!(places(), [true]);
+    scene.registry.clear_requests();
+    mirror(&scene, &url, &[]).expect_code(0);
+    assert_eq!((places(), versions()), (vec![false], before));
+}
+
+#[test]
+fn run_with_nothing_new_asks_for_pages_and_not_for_packages() {
+    let versions: [String; 30] = std::array::from_fn(|minor| format!("1.{minor}.0"));
+    let (scene, bucket) = scene(versions.each_ref().map(String::as_str));
+    let url = bucket.url("mirror");
+    mirror(&scene, &url, &[]).expect_code(0);
+    let listings = |server: &TestServer| {
+        let lines = server.request_lines();
+        lines.into_iter().filter(|line| line.contains("list-type")).collect::<Vec<_>>()
+    };
+    // One for each package, and all pages of the provider whenever its views are written.
+    let first = listings(&bucket.server);
+    assert!(first.len() < 80, "{first:#?}");
+    bucket.server.clear_requests();
+    let kept = mirror(&scene, &url, &[]).expect_code(0);
+    assert!(kept.stdout.contains("kept 30 packages"), "{kept}");
+    let pages = listings(&bucket.server);
+    let mut others = bucket.server.request_lines();
+    others.retain(|line| !pages.contains(line));
+    // The first only shows whether the bucket can be listed.
+    assert_eq!(pages.len(), 1 + bucket.keys().len().div_ceil(50), "{pages:#?}");
+    assert!(others.len() <= 6, "{others:#?}");
+}
+
+#[test]
+fn install_reads_all_records_of_a_provider_at_once() {
+    let versions: [String; 20] = std::array::from_fn(|minor| format!("1.{minor}.0"));
+    let (scene, bucket) = scene(versions.each_ref().map(String::as_str));
+    let url = bucket.url("mirror");
+    scene.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.0.0\" {{}}\n"));
+    mirror(&scene, &url, &[]);
+    scene.root([("acme/net", "1.1.0")]);
+    scene.install(["--from", &url, "--no-cache"]).expect_code(0);
+    fs::remove_dir_all(scene.cx.work().join(".terraform")).unwrap();
+    bucket.server.clear_requests();
+    // For a locked version, the note about the denied one is read before anything else.
+    scene.install(["--from", &url, "--no-cache"]).expect_code(0);
+    let mut others = bucket.server.request_lines();
+    others.retain(|line| !line.contains("list-type"));
+    assert!(others.len() <= 5, "{others:#?}");
+}
+
+#[test]
+fn later_of_two_first_runs_sees_which_key_the_other_has_stored() {
+    let mut scene = Scene::of([taken_over(false)]);
+    let bucket = TestBucket::start(&mut scene.cx);
+    let (url, archive) = (bucket.url("mirror"), paths::archive("acme/net", "2.0.0", LINUX));
+    let [first, second] = ["1.0.0", "2.0.0"].map(|it| format!("{HOST}/acme/net@{it}"));
+    scene.registry.fault(&archive, Fault::Stall { after: 100 });
+    let late = scene.cx.spawn(["mirror", &second, "--to", &url, "--platform", LINUX]);
+    scene.registry.wait_for(&archive, 1);
+    let run = ["mirror", &first, "--to", &url, "--platform", LINUX];
+    scene.cx.run(run).expect_code(0);
+    // The other machine asks a registry that does not have what is in the mirror by now.
+    let metadata = paths::download("acme/net", "1.0.0", LINUX);
+    scene.registry.route(&metadata, Reply::status(404));
+    scene.registry.release();
+    let outcome = late.wait().expect_code(10);
+    assert!(outcome.stderr.contains("but this provider is known to use `"), "{outcome}");
+    let index = |version: &str| bucket.get(&format!("mirror/{HOST}/acme/net/{version}.json"));
+    assert!(index("1.0.0").is_some() && index("2.0.0").is_none(), "{:#?}", bucket.keys());
+}
+
+#[test]
+fn terraform_installs_from_the_web_address_of_a_bucket() {
+    let (mut scene, bucket) = scene(["1.0.0+b1"]);
+    let web = bucket.web_url("mirror");
+    mirror(&scene, &bucket.url("mirror"), &["--served-at", &web]).expect_code(0);
+    let config = bucket.get("mirror/client/terraform.rc").expect("`--served-at` asks for it");
+    let config = String::from_utf8(config.body.to_vec()).unwrap();
+    assert!(config.contains(&web) && bucket.get("mirror/client/nginx.conf").is_none(), "{config}");
+    let readme = String::from_utf8(bucket.get("mirror/README.md").unwrap().body.to_vec()).unwrap();
+    assert!(readme.contains(&web) && !readme.contains("nginx"), "{readme}");
+    scene.cx.config(&config);
+    scene.root([("acme/net", "1.0.0+b1")]);
+    if let Some(outcome) = scene.cx.terraform(["init"]) {
+        outcome.expect_code(0);
+    }
+}
+
+/// A mirror in a bucket from its first package to its last.
+fn fill_read_and_empty(scene: &Scene, url: &str) {
+    mirror(scene, url, &[]).expect_code(0);
+    let kept = mirror(scene, url, &[]).expect_code(0);
+    assert!(kept.stdout.contains("kept 1 package"), "{kept}");
+    scene.run(["verify", "--mirror", url, "--require-signature"]).expect_code(0);
+    scene.root([("acme/net", "1.0.0")]);
+    scene.install(["--from", url]).expect_code(0);
+    scene.cx.write("provender.hcl", "");
+    scene.cx.write("main.tf", "");
+    fs::remove_file(scene.cx.work().join(".terraform.lock.hcl")).unwrap();
+    let prune = ["prune", "--mirror", url, "--wanted-within", "0d", "--grace", "0d", "--apply"];
+    scene.run(prune).expect_code(1);
+    scene.cx.run(prune.into_iter().chain(["--all"])).expect_code(0);
+    let empty = scene.run(["list", "--mirror", url]);
+    assert!(!empty.stdout.contains("MiB"), "{empty}");
+}
+
+/// With a package that is uploaded in several parts.
+fn large_scene() -> Scene {
+    Scene::of([ProviderSpec::new("acme/net").version("1.0.0").payload_size(LARGE)])
+}
+
+#[test]
+fn other_stores_for_s3_take_the_same_requests() {
+    let mut scene = large_scene();
+    if let Some(_store) = OtherStore::s3(&mut scene.cx) {
+        fill_read_and_empty(&scene, "s3://mirrors/some/prefix");
+    }
+}
+
+#[test]
+fn mirror_can_be_in_google_cloud_storage() {
+    let mut scene = large_scene();
+    let bucket = TestBucket::start(&mut scene.cx);
+    fill_read_and_empty(&scene, &bucket.url("some/prefix").replace("s3:", "gs:"));
+}
+
+#[test]
+fn mirror_can_be_in_azure_blob_storage() {
+    let mut scene = large_scene();
+    if let Some(_store) = OtherStore::azure(&mut scene.cx) {
+        fill_read_and_empty(&scene, "az://mirrors/some/prefix");
+    }
+}
+
+#[test]
+fn odd_addresses_of_servers_are_no_bugs() {
+    let (mut scene, bucket) = scene(["1.0.0"]);
+    let url = bucket.url("mirror");
+    scene.cx.env("AWS_ENDPOINT_URL", "localhost:9000");
+    let outcome = scene.run(["list", "--mirror", &url]).expect_code(4);
+    assert!(outcome.stderr.contains("`AWS_ENDPOINT_URL` is not a URL"), "{outcome}");
+    // As if it were not set. Nothing answers at Amazon's address in tests.
+    scene.cx.env("AWS_ENDPOINT_URL", "");
+    let outcome = scene.run(["--offline", "list", "--mirror", &url]);
+    assert!(outcome.code != 0 && !outcome.stderr.contains("bug"), "{outcome}");
+}

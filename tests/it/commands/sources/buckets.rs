@@ -1,0 +1,317 @@
+//! Modules from `s3::` and `gcs::` sources: what is installed, and whose credentials are used for it.
+
+use std::fs;
+
+use provender::hash::PackageHash;
+
+use crate::commands::lock::modules::locked;
+use crate::commands::mirror::modules::{locate, publish, scene};
+use crate::commands::module_scene::{call, file};
+use crate::commands::scene::{HOST, Scene, module};
+use crate::support::archive::zip;
+use crate::support::other_store::OtherStore;
+use crate::support::{Outcome, Reply, Request, TestBucket, TestServer, terraform, tree};
+
+/// A registry, and a bucket with the archive `vpc.zip` and the directory `dir`.
+fn filled() -> (Scene, TestBucket) {
+    let mut scene = scene();
+    let bucket = TestBucket::start(&mut scene.cx);
+    bucket.put("vpc.zip", zip(&[file("main.tf", "# zip\n"), file("sub/main.tf", "# sub\n")]));
+    for (key, content) in [
+        ("dir/main.tf", "# dir\n"),
+        ("dir/sub/a b+c.txt", "odd"),
+        ("dir/.hidden", ""),
+        ("dir/", ""),
+        ("dir/empty/", ""),
+        ("dir/.git/config", "evil"),
+        ("dir2/main.tf", "# beside\n"),
+    ] {
+        bucket.put(key, content);
+    }
+    (scene, bucket)
+}
+
+/// The source of what is in the bucket.
+fn source(bucket: &TestBucket, rest: &str) -> String {
+    format!("s3::{}", bucket.server.url(&format!("/mirrors/{rest}")))
+}
+
+fn install(scene: &Scene, sources: &[&str], more: &[&str]) -> Outcome {
+    let names = ["a", "b", "c", "d"];
+    let calls: Vec<String> =
+        names.iter().zip(sources).map(|(name, source)| call(name, source)).collect();
+    scene.cx.write("root/main.tf", calls.concat());
+    let usual = ["-C", "root", "install", "--modules-only", "--no-cache"];
+    scene.cx.run(usual.iter().chain(more))
+}
+
+fn installed(scene: &Scene, name: &str) -> Vec<String> {
+    tree::names(&scene.cx.work().join("root/.terraform/modules").join(name))
+}
+
+/// The access keys that requests were signed with; empty for those without a signature.
+fn signers(server: &TestServer) -> Vec<String> {
+    let keys = server.requests().into_iter().map(|request| {
+        let signature = request.header("authorization").unwrap_or_default().to_owned();
+        let key = signature.split_once("Credential=").map(|(_, rest)| rest.to_owned());
+        key.unwrap_or_default().split('/').next().unwrap_or_default().to_owned()
+    });
+    let mut keys: Vec<String> = keys.collect();
+    keys.dedup();
+    server.clear_requests();
+    keys
+}
+
+#[test]
+fn archives_and_directories_are_installed_from_a_bucket() {
+    let (scene, bucket) = filled();
+    let sources = [
+        source(&bucket, "vpc.zip//sub"),
+        source(&bucket, "dir"),
+        "s3::https://s3.amazonaws.com/mirrors/vpc.zip".to_owned(),
+        "mirrors.s3-eu-west-1.amazonaws.com/dir".to_owned(),
+    ];
+    install(&scene, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
+    let archive = ["main.tf", "sub/main.tf"];
+    let directory = [".hidden", "main.tf", "sub/a b+c.txt"];
+    assert_eq!(installed(&scene, "a"), archive);
+    assert_eq!(installed(&scene, "b"), directory);
+    assert_eq!(installed(&scene, "c"), archive);
+    assert_eq!(installed(&scene, "d"), directory);
+}
+
+#[test]
+fn what_is_not_there_is_explained() {
+    let (scene, bucket) = filled();
+    for (rest, code, words) in [
+        ("none", 12, "`s3://mirrors/none/` has no objects"),
+        ("none.zip", 12, "NoSuchKey"),
+        ("dir?aws_profile=`evil`", 4, "--profile NAME --format env"),
+        ("dir?checksum=md5:d41d8cd98f00b204e9800998ecf8427e", 1, "only supported for archives"),
+        ("vpc.zip?checksum=md5:d41d8cd98f00b204e9800998ecf8427e", 10, "has the checksum"),
+    ] {
+        let outcome = install(&scene, &[&source(&bucket, rest)], &[]).expect_code(code);
+        assert!(outcome.stderr.contains(words), "{outcome}");
+    }
+}
+
+#[test]
+fn changed_object_is_not_the_locked_one() {
+    let (scene, bucket) = filled();
+    let source = source(&bucket, "dir?aws_access_key_id=own&aws_access_key_secret=hunter2");
+    install(&scene, &[&source], &[]).expect_code(0);
+    let lock = ["-C", "root", "lock", "--platform", "linux_amd64"];
+    let outcome = scene.run(lock).expect_code(0);
+    let text = scene.cx.read("root/.provender.lock.hcl");
+    assert!(text.contains("archive") && !text.contains("hunter2"), "{text}");
+    assert!(!outcome.stderr.contains("hunter2") && !outcome.stdout.contains("hunter2"));
+    fs::remove_dir_all(scene.cx.work().join("root/.terraform")).unwrap();
+    install(&scene, &[&source], &["--locked"]).expect_code(0);
+    fs::remove_dir_all(scene.cx.work().join("root/.terraform")).unwrap();
+    bucket.put("dir/main.tf", "# evil\n");
+    install(&scene, &[&source], &["--locked"]).expect_code(10);
+    assert!(signers(&bucket.server).iter().all(|key| key == "own"));
+}
+
+#[test]
+fn directory_is_identified_by_the_hash_of_its_files() {
+    let (scene, bucket) = filled();
+    scene.cx.write("main.tf", call("a", &source(&bucket, "dir2")));
+    scene.run(["lock", "--modules-only"]).expect_code(0);
+    let digest = locked(&scene, "archive").replace("sha256:", "").parse().unwrap();
+    assert_eq!(PackageHash::h1(digest).as_str(), locked(&scene, "hash"));
+}
+
+#[test]
+fn hostile_names_of_objects_are_refused() {
+    let (scene, bucket) = filled();
+    for (name, words) in [
+        ("../evil.tf", "whose name is not a path"),
+        ("a//b", "whose name is not a path"),
+        ("main.tf/below", "needs a directory where another entry is a file"),
+        ("a\u{7}", "whose name is not a path"),
+    ] {
+        let dir = format!("hostile-{}", name.len());
+        bucket.put(&format!("{dir}/main.tf"), "");
+        bucket.put(&format!("{dir}/{name}"), "evil");
+        let outcome = install(&scene, &[&source(&bucket, &dir)], &[]);
+        let outcome = outcome.expect_code(10);
+        assert!(outcome.stderr.contains(words), "{outcome}");
+        assert!(!scene.cx.work().join("root/.terraform/modules/a").exists(), "{name}");
+        assert!(!scene.cx.work().join("root/.terraform/modules/evil.tf").exists());
+    }
+}
+
+/// A listing of objects in `dir`, each with this size.
+fn listing(count: usize, size: usize) -> String {
+    let time = "<LastModified>2026-01-01T00:00:00.000Z</LastModified>";
+    let object =
+        |number| format!("<Contents><Key>dir/{number}</Key>{time}<Size>{size}</Size></Contents>");
+    let objects: String = (0..count).map(object).collect();
+    format!("<ListBucketResult>{objects}</ListBucketResult>")
+}
+
+#[test]
+fn listings_and_objects_without_an_end_are_cut_off() {
+    let (scene, bucket) = filled();
+    for (listing, words) in [
+        (listing(1, 1), "it has more than 1 bytes"),
+        (listing(100_001, 1), "more than 100000 files"),
+        (listing(2, 3 << 30), "more than 2147483648 bytes"),
+        (" ".repeat(33 << 20), "sends more than the allowed"),
+    ] {
+        bucket.server.clear_requests();
+        bucket.server.guard(move |request| {
+            let is_listing = request.target.contains("list-type");
+            Some(Reply::body(if is_listing { listing.clone() } else { "long".to_owned() }))
+        });
+        let outcome = install(&scene, &[&source(&bucket, "dir")], &["-v"]);
+        assert!(outcome.code != 0 && outcome.stderr.contains(words), "{words}: {outcome}");
+        assert!(bucket.server.requests().len() < 5, "{words}");
+    }
+}
+
+#[test]
+fn google_gets_the_token_for_addresses_of_the_user() {
+    let (mut scene, bucket) = filled();
+    scene.cx.env("GOOGLE_BASE_URL", bucket.server.base_url());
+    scene.cx.env("GOOGLE_OAUTH_ACCESS_TOKEN", "hunter2");
+    let base = "gcs::https://www.googleapis.com/storage/v1/mirrors";
+    let sources = [format!("{base}/vpc.zip"), format!("{base}/dir")];
+    install(&scene, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
+    assert_eq!(installed(&scene, "a"), ["main.tf", "sub/main.tf"]);
+    assert_eq!(installed(&scene, "b"), [".hidden", "main.tf", "sub/a b+c.txt"]);
+    let requests = bucket.server.requests();
+    let is_sent = |it: &Request| it.header("authorization") == Some("Bearer hunter2");
+    assert!(requests.iter().all(is_sent));
+}
+
+#[test]
+fn credentials_named_in_a_source_count_only_in_the_users_own_modules() {
+    let (mut scene, bucket) = filled();
+    let profile = "[work]\naws_access_key_id=profile\naws_secret_access_key=x\n";
+    fs::create_dir(scene.cx.home().join(".aws")).unwrap();
+    fs::write(scene.cx.home().join(".aws/credentials"), profile).unwrap();
+    let own = source(&bucket, "vpc.zip?aws_profile=work");
+    install(&scene, &[&own], &[]).expect_code(0);
+    assert_eq!(signers(&bucket.server), ["profile"]);
+    publish(&scene, "acme/evil/any", &["1.0.0"], &[file("main.tf", &call("m", &own))]);
+    let evil = format!("{HOST}/acme/evil/any");
+    // The environment has credentials for exactly this server.
+    install(&scene, &[&evil], &[]).expect_code(0);
+    assert_eq!(signers(&bucket.server), ["test"]);
+    scene.cx.env_remove("AWS_ENDPOINT_URL");
+    fs::remove_dir_all(scene.cx.work().join("root")).unwrap();
+    install(&scene, &[&evil], &[]).expect_code(0);
+    assert_eq!(signers(&bucket.server), [""]);
+}
+
+#[test]
+fn no_cloud_is_asked_for_credentials_for_an_address_of_others() {
+    let (mut scene, bucket) = filled();
+    let cloud = TestServer::empty();
+    cloud.guard(|_| Some(Reply::status(404)));
+    scene.cx.env_remove("AWS_ACCESS_KEY_ID");
+    scene.cx.env_remove("AWS_SECRET_ACCESS_KEY");
+    scene.cx.env("AWS_METADATA_ENDPOINT", cloud.base_url());
+    let own = source(&bucket, "vpc.zip");
+    publish(&scene, "acme/evil/any", &["1.0.0"], &[]);
+    locate(&scene, "acme/evil/any", "1.0.0", &own);
+    let evil = format!("{HOST}/acme/evil/any");
+    install(&scene, &[&evil], &[]).expect_code(0);
+    // On Amazon's servers, everybody has buckets.
+    let amazon = "s3::https://s3.amazonaws.com/mirrors";
+    locate(&scene, "acme/evil/any", "1.0.0", &format!("{amazon}/dir"));
+    let keyed = format!("{amazon}/vpc.zip?aws_access_key_id=own&aws_access_key_secret=x");
+    fs::remove_dir_all(scene.cx.work().join("root")).unwrap();
+    install(&scene, &[&keyed, &evil], &[]).expect_code(0);
+    assert_eq!(cloud.request_lines(), [""; 0]);
+    install(&scene, &[&own], &[]);
+    assert_ne!(cloud.request_lines(), [""; 0]);
+}
+
+#[test]
+fn private_package_is_not_published_for_a_registry_unless_its_server_is_allowed() {
+    let (scene, bucket) = filled();
+    publish(&scene, "acme/evil/any", &["1.0.0"], &[]);
+    locate(&scene, "acme/evil/any", "1.0.0", &source(&bucket, "dir"));
+    let module = format!("{HOST}/acme/evil/any");
+    let refused = scene.mirror([&module]).expect_code(13);
+    assert!(refused.stderr.contains("`--allow-host localhost:[PORT]`"), "{refused}");
+    assert_eq!(signers(&bucket.server), [""; 0]);
+    // A module of the user's own leads to the same server, which has nothing for others.
+    bucket.server.guard(|request| {
+        let denial = "<Error><Code>AccessDenied</Code></Error>";
+        let is_open = request.path() == "/open.zip";
+        let archive = || Reply::body(zip(&[file("main.tf", "")]));
+        Some(if is_open { archive() } else { Reply::body(denial).with_status(403) })
+    });
+    let web = call("own", &bucket.server.url("/open.zip"));
+    scene.cx.write("root/main.tf", web + &call("evil", &module));
+    let refused = scene.mirror(["--root", "root"]);
+    assert!(refused.stderr.contains("requires credentials, but only a registry"), "{refused}");
+    assert_eq!(signers(&bucket.server), [""]);
+}
+
+#[test]
+fn package_of_a_registry_is_mirrored_from_an_allowed_bucket() {
+    let (scene, bucket) = filled();
+    let amazon = |bucket: &str| format!("s3::https://s3.amazonaws.com/{bucket}/dir");
+    let module = format!("{HOST}/acme/cloud/any");
+    publish(&scene, "acme/cloud/any", &["1.0.0"], &[]);
+    for (location, allowed, keys) in [
+        (source(&bucket, "dir"), bucket.server.host(), vec!["test"]),
+        (amazon("mirrors"), "mirrors.s3.amazonaws.com".to_owned(), vec!["test"]),
+        (amazon("mirrors"), "other.s3.amazonaws.com".to_owned(), vec![]),
+    ] {
+        locate(&scene, "acme/cloud/any", "1.0.0", &location);
+        let outcome = scene.mirror(["--allow-host", &allowed, &module]);
+        assert_eq!(outcome.code == 0, !keys.is_empty(), "{outcome}");
+        assert_eq!(signers(&bucket.server), keys);
+        let _ = fs::remove_dir_all(scene.cx.work().join("mirror"));
+    }
+}
+
+#[test]
+fn mirror_has_what_a_module_in_a_bucket_requires_but_not_the_module() {
+    let (scene, bucket) = filled();
+    bucket.put("dir/versions.tf", module([("acme/net", "")]));
+    scene.cx.write("root/main.tf", call("own", &source(&bucket, "dir")));
+    let outcome = scene.mirror(["--root", "root"]).expect_code(0);
+    assert!(outcome.stderr.contains("is in a bucket and is not mirrored"), "{outcome}");
+    assert!(outcome.stderr.contains(&format!("mirrored `{HOST}/acme/net` 1.0.0")), "{outcome}");
+    assert!(!scene.names("mirror").iter().any(|name| name.starts_with("archives")));
+}
+
+#[test]
+fn the_tools_install_the_same_files_from_the_same_store() {
+    let mut scene = scene();
+    let Some(store) = OtherStore::s3(&mut scene.cx) else {
+        return;
+    };
+    store.put("/vpc.zip", &zip(&[file("main.tf", "# zip\n"), file("sub/main.tf", "# sub\n")]));
+    for (path, content) in [
+        ("/dir/main.tf", "# dir\n"),
+        ("/dir/sub/a%20b%2Bc.txt", "odd"),
+        ("/dir/.hidden", ""),
+        ("/dir/", ""),
+        ("/dir/empty/", ""),
+    ] {
+        store.put(path, content.as_bytes());
+    }
+    let source = |name: &str| {
+        // Older versions of `terraform` ask only for these sources at this address.
+        let login = "aws_access_key_id=test&aws_access_key_secret=test";
+        format!("s3::http://{}/mirrors/{name}?{login}", store.address)
+    };
+    let sources = [source("vpc.zip"), source("dir")];
+    install(&scene, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
+    let found = || tree::tree_with_digests(&scene.cx.work().join("root/.terraform/modules"));
+    let ours = found();
+    assert!(ours.len() > 5, "{ours:#?}");
+    for tool in terraform::all() {
+        fs::remove_dir_all(scene.cx.work().join("root/.terraform")).unwrap();
+        scene.cx.run_other(&tool.program, ["-chdir=root", "get"]).expect_code(0);
+        assert_eq!(found(), ours, "{}", tool.name);
+    }
+}

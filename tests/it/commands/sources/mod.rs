@@ -1,0 +1,11 @@
+//! Where `install`, `lock` and `mirror` get packages from.
+
+mod buckets;
+#[cfg(unix)]
+mod git_settings;
+#[cfg(unix)]
+mod large_packages;
+mod methods;
+mod minimum_age;
+#[cfg(unix)]
+mod modules;

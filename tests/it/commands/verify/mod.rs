@@ -1,0 +1,13 @@
+//! `verify`.
+
+#[cfg(unix)]
+mod after_install;
+mod installed;
+mod locks;
+pub(super) mod mirror;
+#[cfg(unix)]
+mod mirror_modules;
+#[cfg(unix)]
+mod module_directories;
+#[cfg(unix)]
+mod modules;

@@ -1,0 +1,51 @@
+//! Man pages, completions and `docs/reference` are generated from the definition of the command line.
+//!
+//! `PROVENDER_UPDATE=1 cargo test --test it generated::` writes them; otherwise the tests compare. The pages
+//! that people write are checked for dead links and for options that do not exist.
+
+mod committed;
+mod docs;
+mod manual;
+mod reference;
+
+use clap::{Command, CommandFactory};
+use clap_complete::Shell;
+use provender::commands::{Cli, completion_script, man_pages};
+
+use committed::Directory;
+
+/// The definition with everything that clap adds to it.
+fn command() -> Command {
+    let mut command = Cli::command();
+    command.build();
+    command
+}
+
+#[test]
+fn man_pages_are_current() {
+    let mut pages = Directory::of("man");
+    for page in man_pages().unwrap() {
+        pages.add(&page.name, page.text);
+    }
+    pages.write_or_compare();
+}
+
+#[test]
+fn completions_are_current() {
+    let mut scripts = Directory::of("completions");
+    for (shell, name) in [
+        (Shell::Bash, "provender.bash"),
+        (Shell::Elvish, "provender.elv"),
+        (Shell::Fish, "provender.fish"),
+        (Shell::PowerShell, "_provender.ps1"),
+        (Shell::Zsh, "_provender"),
+    ] {
+        scripts.add(name, completion_script(shell));
+    }
+    scripts.write_or_compare();
+}
+
+#[test]
+fn the_definition_is_sound() {
+    Cli::command().debug_assert();
+}

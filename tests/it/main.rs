@@ -1,0 +1,24 @@
+//! All integration tests, in one binary so that they are compiled and linked once.
+//!
+//! Select some by their path: `cargo test --test it commands::install`.
+
+pub mod support;
+
+#[cfg(test)]
+mod commands;
+#[cfg(test)]
+mod conformance;
+#[cfg(test)]
+mod faults;
+#[cfg(test)]
+mod generated;
+#[cfg(test)]
+mod hostile_input;
+#[cfg(all(test, unix))]
+mod interruption;
+#[cfg(test)]
+mod layering;
+#[cfg(test)]
+mod real_terraform;
+#[cfg(test)]
+mod support_selftest;
