@@ -80,7 +80,7 @@ pub(super) fn data_dir() -> Option<PathBuf> {
     if directory.is_dir() {
         return Some(directory);
     }
-    println!("skipped: no directory {}; set PROVENDER_DATA", directory.display());
+    crate::support::programs::report_skipped("real-world data in PROVENDER_DATA");
     None
 }
 

@@ -22,7 +22,7 @@ impl Mount {
         if mount(&["-t", "tmpfs", "-o", &options, "tmpfs"], place) {
             return Some(Self(place.to_owned()));
         }
-        eprintln!("skipped: mounting a file system is not allowed here");
+        crate::support::programs::report_skipped("permission to mount a file system");
         None
     }
 

@@ -5,7 +5,7 @@ use std::fs;
 
 use serde_json::json;
 
-use crate::support::{ProviderSpec, Signing, TestRegistry, TestServer, terraform};
+use crate::support::{ProviderSpec, Signing, TestRegistry, TestServer, programs, terraform};
 
 use super::scene::{FOREIGN, HOST, Scene, current, lock_text, provider};
 
@@ -145,7 +145,6 @@ fn provider_without_signature() {
     assert_eq!(lock.matches("\"zh:").count(), 3, "{lock}");
 }
 
-/// OpenTofu knows `trust_all_hashes` from 1.12 on.
 #[test]
 fn network_mirror_whose_hashes_are_trusted() {
     let registry = TestRegistry::of([net()]);
@@ -161,7 +160,14 @@ fn network_mirror_whose_hashes_are_trusted() {
     scene.provender(&arguments);
     let server = TestServer::of_directory(&scene.context.work().join("mirror"));
     let url = server.url("/");
-    for (trust, enforced) in [("true", "false"), ("false", "false"), ("true", "true")] {
+    let mut cases = vec![("false", "false"), ("true", "true")];
+    // Older versions ignore `trust_all_hashes`.
+    if scene.tool.version() >= (1, 12) {
+        cases.push(("true", "false"));
+    } else {
+        programs::report_skipped("`tofu` 1.12 or newer");
+    }
+    for (trust, enforced) in cases {
         scene.context.env(ENFORCEMENT, enforced);
         scene.only(&format!(
             "network_mirror {{\n  url = \"{url}\"\n  trust_all_hashes = {trust}\n}}"

@@ -42,7 +42,7 @@ fn real_lock_files_are_rewritten_alike() {
     };
     let directory = data_dir().join("locks");
     if !directory.is_dir() {
-        println!("skipped: no directory {}; set PROVENDER_DATA", directory.display());
+        crate::support::programs::report_skipped("real-world data in PROVENDER_DATA");
         return;
     }
     scene.root("a", &[]);

@@ -1,8 +1,8 @@
 //! What integration tests and the demo stand on: a provider registry inside the process, over real TLS and with real
 //! OpenPGP signatures, that can also misbehave in chosen ways; and a sealed home in which programs run against it.
 //!
-//! Declare it as `pub mod support;`, not `mod support;`: items of a public module count as used, so that a test which
-//! needs only a part of this code raises no warning about the rest.
+//! Declare it as `pub mod support;`, not `mod support;`: items of a public module count as used, so that the demo, which
+//! needs only a part of this code, raises no warning about the rest.
 //!
 //! | module | holds |
 //! |---|---|
@@ -18,6 +18,7 @@
 //! | `oauth` | an authorization server that checks PKCE, and a browser for it |
 //! | `conversation` | a program that asks its user to do something while it runs |
 //! | `nginx`, `other_store` | a real web server with settings that the program made; other object stores |
+//! | `programs` | finding other programs, and reporting what is skipped without them |
 //! | `desktop` | a session with a keyring of its own |
 //! | `context`, `process`, `filter`, `tree`, `terraform` | running programs, and looking at what they did |
 
@@ -41,6 +42,7 @@ pub mod oauth;
 pub mod oci;
 pub mod other_store;
 pub mod process;
+pub mod programs;
 pub mod provider;
 pub mod registry;
 pub mod release;

@@ -14,7 +14,6 @@ const REQUIRE: &str = "PROVENDER_REQUIRE_NGINX";
 
 /// Where nginx is; distributions put it where ordinary users do not look. If it is nowhere, says that a test is
 /// skipped.
-#[expect(clippy::print_stderr, reason = "the test harness shows it beside the name of the test")]
 pub fn find() -> Option<PathBuf> {
     let path = env::var_os("PATH").unwrap_or_default();
     let system = ["/usr/sbin", "/usr/local/sbin"].map(PathBuf::from);
@@ -27,7 +26,7 @@ pub fn find() -> Option<PathBuf> {
             env::var_os(REQUIRE).is_none_or(|value| value != "1"),
             "{REQUIRE} is set, but there is no nginx"
         );
-        eprintln!("skipped: there is no nginx");
+        super::programs::report_skipped("nginx");
     }
     found
 }

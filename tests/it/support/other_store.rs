@@ -1,14 +1,24 @@
-//! Other implementations of object stores than ours, where the machine has them: `moto_server`, a Python program, for S3, and
+//! Other implementations of object stores than ours, where the machine has them: MinIO for S3, and
 //! Microsoft's `azurite-blob` for Azure.
 
-use std::env;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
-use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::thread;
+use std::time::SystemTime;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use ring::hmac;
 
 use super::context::TestContext;
+use super::programs;
+
+/// The access key id of the store for S3.
+pub const ACCESS_KEY: &str = "test";
+
+/// The secret of [`ACCESS_KEY`].
+pub const SECRET_KEY: &str = "test-secret";
 
 /// Lets everybody create a container in the emulator, whose key is public.
 const SIGNATURE: &str = "se=2099-01-01T00%3A00%3A00Z&sp=c&sv=2026-10-06&ss=b&srt=c&sig=cdFu4/Q7ioUTa46QRjLTU8lpvJS9Ci/6ExWR1%2B0Z/8s%3D";
@@ -22,15 +32,23 @@ pub struct OtherStore {
 
 impl OtherStore {
     /// Starts a store for S3, and sets the environment that leads `cx` to it. If it is not there, says that a test is
-    /// skipped. `.ci/run` sets the variable.
+    /// skipped.
     pub fn s3(cx: &mut TestContext) -> Option<Self> {
-        let store = Self::start("PROVENDER_MOTO", &["-H", "127.0.0.1", "-p", "0"])?;
+        let mut minio = Command::new(programs::find("minio")?);
+        minio.args(["server", "--address", "127.0.0.1:0"]).arg(cx.path("minio")).env_clear();
+        minio.env("HOME", cx.path("minio-home")).envs([
+            ("MINIO_ROOT_USER", ACCESS_KEY),
+            ("MINIO_ROOT_PASSWORD", SECRET_KEY),
+            ("MINIO_BROWSER", "off"),
+            ("MINIO_UPDATE", "off"),
+        ]);
+        let store = Self::start(minio);
         store.put("", b"");
         cx.env("AWS_ENDPOINT_URL", format!("http://{}", store.address));
         for (name, value) in [
             ("AWS_REGION", "us-east-1"),
-            ("AWS_ACCESS_KEY_ID", "test"),
-            ("AWS_SECRET_ACCESS_KEY", "test"),
+            ("AWS_ACCESS_KEY_ID", ACCESS_KEY),
+            ("AWS_SECRET_ACCESS_KEY", SECRET_KEY),
         ] {
             cx.env(name, value);
         }
@@ -39,33 +57,27 @@ impl OtherStore {
 
     /// As [`Self::s3`], for Azure.
     pub fn azure(cx: &mut TestContext) -> Option<Self> {
-        let options = ["--inMemoryPersistence", "--skipApiVersionCheck", "--disableTelemetry"];
-        let address = ["--blobHost", "127.0.0.1", "--blobPort", "0"];
-        let store = Self::start("PROVENDER_AZURITE", &[&options[..], &address].concat())?;
-        store.send(&format!("/devstoreaccount1/mirrors?restype=container&{SIGNATURE}"), b"");
+        let mut azurite = Command::new(programs::from_variable("PROVENDER_AZURITE")?);
+        azurite.args(["--inMemoryPersistence", "--skipApiVersionCheck", "--disableTelemetry"]);
+        azurite.args(["--blobHost", "127.0.0.1", "--blobPort", "0"]);
+        let store = Self::start(azurite);
+        store.send(&format!("/devstoreaccount1/mirrors?restype=container&{SIGNATURE}"), "", b"");
         cx.env("AZURE_STORAGE_USE_EMULATOR", "true");
         cx.env("AZURITE_BLOB_STORAGE_URL", format!("http://{}", store.address));
         Some(store)
     }
 
-    #[expect(
-        clippy::print_stderr,
-        reason = "the test harness shows it beside the name of the test"
-    )]
-    fn start(variable: &str, arguments: &[&str]) -> Option<Self> {
-        let Some(program) = env::var_os(variable).map(PathBuf::from) else {
-            eprintln!("skipped: {variable} does not name a program");
-            return None;
-        };
+    fn start(mut command: Command) -> Self {
         let (log, output) = io::pipe().expect("a pipe can be made");
         let errors = output.try_clone().expect("a pipe has room for another writer");
-        let child = Command::new(program)
-            .args(arguments)
+        let child = command
             .stdin(Stdio::null())
             .stdout(output)
             .stderr(errors)
             .spawn()
             .expect("the store can be started");
+        // It holds the writing ends of the pipe, which would hide an early exit.
+        drop(command);
         let mut store = Self { child, address: String::new() };
         let mut log = BufReader::new(log).lines();
         let address = log
@@ -75,19 +87,26 @@ impl OtherStore {
         store.address = address.expect("the store prints its address");
         // It would wait for somebody to read what it prints.
         thread::spawn(move || log.for_each(drop));
-        Some(store)
+        store
     }
 
-    /// Writes an object with this path in URLs, or creates the bucket if it is empty.
+    /// Writes an object of S3 with this path in URLs, or creates the bucket if it is empty.
     pub fn put(&self, path: &str, body: &[u8]) {
-        self.send(&format!("/mirrors{path}"), body);
+        let target = format!("/mirrors{path}");
+        // Version 2 of the signatures of S3, which is much shorter than version 4.
+        let date = httpdate::fmt_http_date(SystemTime::now());
+        let key = hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, SECRET_KEY.as_bytes());
+        let signature = hmac::sign(&key, format!("PUT\n\n\n{date}\n{target}").as_bytes());
+        let signature = STANDARD.encode(signature);
+        let headers = format!("Date: {date}\r\nAuthorization: AWS {ACCESS_KEY}:{signature}\r\n");
+        self.send(&target, &headers, body);
     }
 
-    fn send(&self, target: &str, body: &[u8]) {
+    fn send(&self, target: &str, headers: &str, body: &[u8]) {
         let (address, length) = (&self.address, body.len());
         let mut stream = TcpStream::connect(address).expect("the store listens");
         let head = format!(
-            "PUT {target} HTTP/1.1\r\nHost: {address}\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n"
+            "PUT {target} HTTP/1.1\r\nHost: {address}\r\n{headers}Content-Length: {length}\r\nConnection: close\r\n\r\n"
         );
         stream.write_all(&[head.as_bytes(), body].concat()).expect("the store reads");
         let mut answer = String::new();

@@ -2,6 +2,11 @@
 
 use std::env;
 use std::path::PathBuf;
+use std::process::Command;
+
+use super::filter::Filters;
+use super::process::Running;
+use super::programs;
 
 /// Set to `1` where the absence of `terraform` is a failure, as in CI.
 const REQUIRE: &str = "PROVENDER_REQUIRE_TERRAFORM";
@@ -21,13 +26,24 @@ pub struct RealTool {
     pub program: PathBuf,
 }
 
+impl RealTool {
+    /// Its major and minor version.
+    pub fn version(&self) -> (u64, u64) {
+        let mut command = Command::new(&self.program);
+        command.args(["version", "-json"]).env_clear().env("CHECKPOINT_DISABLE", "1");
+        let output = Running::start(command, Filters::default()).wait().expect_code(0).json();
+        let version = output["terraform_version"].as_str().expect("both tools use this key");
+        let version = semver::Version::parse(version).expect("it is a semantic version");
+        (version.major, version.minor)
+    }
+}
+
 /// Every tool that is there: `terraform` from `PATH`, a newer one, `tofu` from `PATH`.
 pub fn all() -> Vec<RealTool> {
-    let newer = env::var_os(NEWER).map(PathBuf::from);
+    let newer = programs::from_variable(NEWER);
     let terraforms = find().into_iter().chain(newer);
-    let terraforms = terraforms.map(|program| ("terraform", program));
-    let tofu = on_path("tofu").map(|program| ("tofu", program));
-    terraforms.chain(tofu).map(|(name, program)| RealTool { name, program }).collect()
+    let terraforms = terraforms.map(|program| RealTool { name: "terraform", program });
+    terraforms.chain(tofu()).collect()
 }
 
 /// Where `terraform` is on `PATH`. If it is nowhere, says that a test is skipped.
@@ -43,25 +59,12 @@ pub fn tofu() -> Option<RealTool> {
 }
 
 fn find_or_skip(name: &str, require: &str) -> Option<PathBuf> {
-    let found = on_path(name);
+    let found = programs::find(name);
     if found.is_none() {
         assert!(
             env::var_os(require).is_none_or(|value| value != "1"),
             "{require} is set, but `{name}` is not on PATH"
         );
-        say_skipped(name);
     }
     found
-}
-
-fn on_path(name: &str) -> Option<PathBuf> {
-    let path = env::var_os("PATH").unwrap_or_default();
-    env::split_paths(&path)
-        .map(|directory| directory.join(format!("{name}{}", env::consts::EXE_SUFFIX)))
-        .find(|file| file.is_file())
-}
-
-#[expect(clippy::print_stderr, reason = "the test harness shows it beside the name of the test")]
-fn say_skipped(name: &str) {
-    eprintln!("skipped: `{name}` is not on PATH");
 }

@@ -9,7 +9,7 @@ use crate::commands::mirror::modules::{locate, publish, scene};
 use crate::commands::module_scene::{call, file};
 use crate::commands::scene::{HOST, Scene, module};
 use crate::support::archive::zip;
-use crate::support::other_store::OtherStore;
+use crate::support::other_store::{ACCESS_KEY, OtherStore, SECRET_KEY};
 use crate::support::{Outcome, Reply, Request, TestBucket, TestServer, terraform, tree};
 
 /// A registry, and a bucket with the archive `vpc.zip` and the directory `dir`.
@@ -301,7 +301,7 @@ fn the_tools_install_the_same_files_from_the_same_store() {
     }
     let source = |name: &str| {
         // Older versions of `terraform` ask only for these sources at this address.
-        let login = "aws_access_key_id=test&aws_access_key_secret=test";
+        let login = format!("aws_access_key_id={ACCESS_KEY}&aws_access_key_secret={SECRET_KEY}");
         format!("s3::http://{}/mirrors/{name}?{login}", store.address)
     };
     let sources = [source("vpc.zip"), source("dir")];

@@ -322,7 +322,7 @@ fn a_pipe_in_place_of_the_lock_file_is_not_waited_for() {
     fs::remove_file(&path).unwrap();
     let made = std::process::Command::new("mkfifo").arg(&path).status();
     if !made.is_ok_and(|status| status.success()) {
-        eprintln!("skipped: there is no mkfifo");
+        crate::support::programs::report_skipped("`mkfifo`");
         return;
     }
     for arguments in [&[][..], &["--registry"]] {

@@ -1,0 +1,39 @@
+//! Other programs that tests need, and the note about tests that are skipped without them.
+
+use std::collections::BTreeSet;
+use std::env;
+use std::io::{self, Write};
+use std::path::PathBuf;
+
+use parking_lot::Mutex;
+
+/// The path of the program `name` on `PATH`. If it is missing, reports that tests are skipped.
+pub fn find(name: &str) -> Option<PathBuf> {
+    let path = env::var_os("PATH").unwrap_or_default();
+    let found = env::split_paths(&path)
+        .map(|directory| directory.join(format!("{name}{}", env::consts::EXE_SUFFIX)))
+        .find(|file| file.is_file());
+    if found.is_none() {
+        report_skipped(&format!("`{name}` on PATH"));
+    }
+    found
+}
+
+/// The program that the environment variable names. If it is unset, reports that tests are skipped.
+pub fn from_variable(variable: &str) -> Option<PathBuf> {
+    let found = env::var_os(variable).map(PathBuf::from);
+    if found.is_none() {
+        report_skipped(&format!("a program in {variable}"));
+    }
+    found
+}
+
+/// Reports that tests are skipped because they need `requirement`, once per requirement.
+pub fn report_skipped(requirement: &str) {
+    static REPORTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    if REPORTED.lock().insert(requirement.to_owned()) {
+        // The harness would hide `eprintln!` in a test that passes.
+        let line = format!("skipped: tests that need {requirement}\n");
+        io::stderr().write_all(line.as_bytes()).expect("stderr is open");
+    }
+}
