@@ -5,6 +5,7 @@
 //! printed, so the user's home directory and proxy settings have no effect.
 
 #![expect(clippy::print_stdout, reason = "this program is a conversation with its user")]
+#![expect(clippy::disallowed_methods, reason = "this program starts itself again")]
 
 /// The registry that the tests use, too.
 #[path = "../tests/it/support/mod.rs"]

@@ -62,10 +62,12 @@
 //! - `interruption` kills the binary at random moments.
 //! - `hostile_input` mutates the input of parsers. `fuzz` runs the same targets with libFuzzer.
 //! - `real_terraform` installs the written files with the real tool.
-//! - `layering` checks the floors and the folders of `ops`. `generated` checks the man pages, the
-//!   completions and `docs`.
+//! - `layering` checks the floors. `generated` checks the man pages, the completions and `docs`.
 //!
 //! `benches` measures single functions, and compares whole commands with the real tool.
+
+#![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests may start programs"))]
+
 pub mod address;
 pub mod failure;
 pub mod hash;

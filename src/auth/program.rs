@@ -29,6 +29,7 @@ pub(super) struct Answer {
     pub(super) complaint: Vec<u8>,
 }
 
+#[expect(clippy::disallowed_methods, reason = "starts a helper that the user configured")]
 pub(super) async fn run(
     program: &Path,
     arguments: impl IntoIterator<Item = &str>,

@@ -233,6 +233,7 @@ pub struct Environment {
 
 impl Environment {
     /// Takes a snapshot of this process's environment.
+    #[expect(clippy::disallowed_methods, reason = "the environment is read here, once")]
     pub fn of_process() -> Self {
         let mut unreadable = None;
         let text = |(name, value): (OsString, OsString)| {

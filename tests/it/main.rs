@@ -2,6 +2,8 @@
 //!
 //! Select some by their path: `cargo test --test it commands::install`.
 
+#![expect(clippy::disallowed_methods, reason = "tests start programs and read their settings")]
+
 pub mod support;
 
 #[cfg(test)]

@@ -63,6 +63,7 @@ impl Browser {
 
 /// Starts the browser without waiting for it, and discards its output. It inherits the environment,
 /// which launchers such as those of remote editors need.
+#[expect(clippy::disallowed_methods, reason = "starts the browser of the user")]
 pub fn open_browser(browser: &Browser, url: &Url) -> std::io::Result<()> {
     // Other schemes could start another program (promise 1).
     if !matches!(url.scheme(), "http" | "https") {

@@ -455,6 +455,7 @@ impl Workspace {
         ExitCode::Remote.error(error).hint(STALL_HINT).into()
     }
 
+    #[expect(clippy::disallowed_methods, reason = "every run of git starts here")]
     fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new("git");
         let is_anonymous = self.access.credentials == Some(Credentials::Anonymous);

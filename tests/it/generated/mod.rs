@@ -3,6 +3,7 @@
 //! `PROVENDER_UPDATE=1 cargo test --test it generated::` writes them; otherwise the tests compare. The pages
 //! that people write are checked for dead links and for options that do not exist.
 
+mod citations;
 mod committed;
 mod docs;
 mod manual;

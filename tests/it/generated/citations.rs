@@ -2,17 +2,33 @@
 //! may leave out its name: `facts 6.5`.
 
 use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
 
-use super::rules::Source;
+use walkdir::WalkDir;
+
+/// The path, relative to the package, and the text of each Rust and Markdown file below `directory`.
+fn files(directory: &str) -> Vec<(String, String)> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let mut files = Vec::new();
+    for entry in WalkDir::new(root.join(directory)) {
+        let entry = entry.unwrap();
+        if entry.path().extension().is_some_and(|it| it == "rs" || it == "md") {
+            let path = entry.path().strip_prefix(root).unwrap().to_str().unwrap();
+            files.push((path.replace('\\', "/"), fs::read_to_string(entry.path()).unwrap()));
+        }
+    }
+    files
+}
 
 /// The numbers of the headings and items on the pages of `docs/facts`, in the form of [`citations`].
-pub(super) fn facts(pages: &[Source]) -> BTreeSet<String> {
-    let of_page = |page: &Source| -> Vec<String> {
-        let name = page.path.trim_start_matches("docs/").trim_end_matches(".md");
-        let numbers = page.text.lines().filter_map(number_of_line);
+fn facts() -> BTreeSet<String> {
+    let of_page = |(path, text): (String, String)| -> Vec<String> {
+        let name = path.trim_start_matches("docs/").trim_end_matches(".md");
+        let numbers = text.lines().filter_map(number_of_line);
         numbers.map(|number| format!("{name} {number}")).collect()
     };
-    pages.iter().flat_map(of_page).collect()
+    files("docs/facts").into_iter().flat_map(of_page).collect()
 }
 
 /// The number of a heading (`## 6. Title`) or an item (`- **6.4** Text`).
@@ -23,7 +39,7 @@ fn number_of_line(line: &str) -> Option<&str> {
 }
 
 /// The facts that a source file cites, by page and number.
-pub(super) fn citations(text: &str) -> Vec<String> {
+fn citations(text: &str) -> Vec<String> {
     let words = text.split(|c: char| c.is_whitespace() || "()`\",;".contains(c));
     let words = words.filter(|word| !word.is_empty() && !word.starts_with("//"));
     let mut page = "facts";
@@ -47,6 +63,18 @@ fn number(word: &str) -> Option<&str> {
     let word = word.trim_end_matches('.');
     let is_digits = |part: &str| !part.is_empty() && part.bytes().all(|b| b.is_ascii_digit());
     word.split('.').all(is_digits).then_some(word)
+}
+
+#[test]
+fn every_cited_fact_exists() {
+    let facts = facts();
+    for (path, text) in
+        ["src", "tests/it", "examples", "benches", "docs"].into_iter().flat_map(files)
+    {
+        let mut missing = citations(&text);
+        missing.retain(|fact| !facts.contains(fact));
+        assert!(missing.is_empty(), "{path} cites {missing:?}");
+    }
 }
 
 #[test]
