@@ -1,6 +1,6 @@
 //! The program as its users run it: the built binary in a sealed place, against a registry inside the test process.
 //!
-//! Each test arranges by a builder, runs, and compares exit code, stdout and stderr as one block; then it looks at files
+//! Each test arranges by a builder, runs, and compares exit code, stdout and stderr with an inline snapshot; then it looks at files
 //! and at what the registry was asked.
 
 #[cfg(unix)]

@@ -261,34 +261,6 @@ pub(super) fn without_random_names(outcome: &Outcome) -> Outcome {
     Outcome { stderr, ..outcome.clone() }
 }
 
-/// Compares exit code, stdout and stderr with `expected`. Packages are done in any order.
-#[track_caller]
-pub(super) fn shows(outcome: &Outcome, expected: &str) {
-    let (got, expected) = (with_sorted_events(&outcome.to_string()), with_sorted_events(expected));
-    assert!(got == expected, "unexpected outcome\n=== got\n{got}\n=== expected\n{expected}");
-}
-
-/// The text with each run of lines that tell of one finished package in order.
-fn with_sorted_events(text: &str) -> String {
-    let is_event = |line: &str| {
-        let words = [
-            "installed `",
-            "locked `",
-            "would lock `",
-            "mirrored `",
-            "kept `",
-            "failed `",
-            "skipped `",
-        ];
-        words.iter().any(|word| line.starts_with(word))
-    };
-    let mut lines: Vec<&str> = text.split_inclusive('\n').collect();
-    lines
-        .chunk_by_mut(|one, other| is_event(one) && is_event(other))
-        .for_each(<[&str]>::sort_unstable);
-    lines.concat()
-}
-
 /// `acme/net` 1.0.0 by the publisher and 2.0.0 by a stranger, whose key the registry lists, after the publisher's if
 /// `announced`.
 pub(super) fn taken_over(announced: bool) -> ProviderSpec {

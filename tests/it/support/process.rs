@@ -12,7 +12,7 @@ use super::filter::Filters;
 /// Longer than any program under test runs.
 const PATIENCE: Duration = Duration::from_secs(180);
 
-/// How a program ended. Its text is one block, made to be compared as a whole.
+/// How a program ended. It displays as one block for `insta::assert_snapshot!`, the same in every run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
     /// Exit code; 128 and the number of the signal where one ended the program.
@@ -40,8 +40,31 @@ impl Outcome {
 
 impl fmt::Display for Outcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "code: {}\n--- stdout\n{}--- stderr\n{}", self.code, self.stdout, self.stderr)
+        let Self { code, stdout, stderr } = self;
+        let text = format!("code: {code}\n--- stdout\n{stdout}--- stderr\n{stderr}");
+        f.write_str(&with_sorted_events(&text))
     }
+}
+
+/// Sorts each run of lines that report finished packages, because packages finish in any order.
+fn with_sorted_events(text: &str) -> String {
+    let is_event = |line: &str| {
+        let words = [
+            "installed `",
+            "locked `",
+            "would lock `",
+            "mirrored `",
+            "kept `",
+            "failed `",
+            "skipped `",
+        ];
+        words.iter().any(|word| line.starts_with(word))
+    };
+    let mut lines: Vec<&str> = text.split_inclusive('\n').collect();
+    lines
+        .chunk_by_mut(|one, other| is_event(one) && is_event(other))
+        .for_each(<[&str]>::sort_unstable);
+    lines.concat()
 }
 
 /// A program that runs; killed when dropped.

@@ -3,7 +3,9 @@
 use std::fs::{self, File};
 use std::time::{Duration, SystemTime};
 
-use crate::commands::scene::{HOST, LINUX, Scene, shows, without_digests};
+use insta::assert_snapshot;
+
+use crate::commands::scene::{HOST, LINUX, Scene, without_digests};
 use crate::support::tree;
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
@@ -38,18 +40,16 @@ fn versions(scene: &Scene) -> Vec<String> {
 #[test]
 fn info_lists_packages_and_sizes() {
     let scene = filled();
-    shows(
-        &scene.run(["cache", "info"]),
-        "code: 0
---- stdout
-address                         version  platform     archive  verification
-registry.example.test/acme/net  1.0.0    linux_amd64  1.3 KiB  signed by [KEY]
-registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  signed by [KEY]
-registry.example.test/acme/net  2.0.0    linux_amd64  1.3 KiB  signed by [KEY]
-3 archives (4.1 KiB, unpacked 3.1 KiB) in `[TEMP]/cache`
---- stderr
-",
-    );
+    assert_snapshot!(scene.run(["cache", "info"]), @"
+    code: 0
+    --- stdout
+    address                         version  platform     archive  verification
+    registry.example.test/acme/net  1.0.0    linux_amd64  1.3 KiB  signed by [KEY]
+    registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  signed by [KEY]
+    registry.example.test/acme/net  2.0.0    linux_amd64  1.3 KiB  signed by [KEY]
+    3 archives (4.1 KiB, unpacked 3.1 KiB) in `[TEMP]/cache`
+    --- stderr
+    ");
     let json = scene.run(["cache", "info", "--json"]).expect_code(0).json();
     assert_eq!(json["command"], "cache info");
     assert_eq!(json["cache"]["archives"], 3);
@@ -60,14 +60,12 @@ registry.example.test/acme/net  2.0.0    linux_amd64  1.3 KiB  signed by [KEY]
 #[test]
 fn empty_and_absent_caches_are_no_failure() {
     let scene = Scene::usual();
-    shows(
-        &scene.run(["cache", "info"]),
-        "code: 0
---- stdout
-0 archives (0 B, unpacked 0 B) in `[TEMP]/cache`
---- stderr
-",
-    );
+    assert_snapshot!(scene.run(["cache", "info"]), @"
+    code: 0
+    --- stdout
+    0 archives (0 B, unpacked 0 B) in `[TEMP]/cache`
+    --- stderr
+    ");
     scene.run(["cache", "verify"]).expect_code(0);
     scene.run(["cache", "gc", "--max-size", "0"]).expect_code(0);
     assert_eq!(tree::names(&scene.cx.cache()), [""; 0]);
@@ -77,14 +75,12 @@ fn empty_and_absent_caches_are_no_failure() {
 #[test]
 fn verify_finds_every_damage_and_drops_what_is_damaged() {
     let scene = filled();
-    shows(
-        &scene.run(["cache", "verify"]),
-        "code: 0
---- stdout
-no problems found: 3 archives (4.1 KiB, unpacked 3.1 KiB) in `[TEMP]/cache`
---- stderr
-",
-    );
+    assert_snapshot!(scene.run(["cache", "verify"]), @"
+    code: 0
+    --- stdout
+    no problems found: 3 archives (4.1 KiB, unpacked 3.1 KiB) in `[TEMP]/cache`
+    --- stderr
+    ");
     let (archive, _) = scene.cached("1.0.0");
     fs::write(&archive, "tampered").unwrap();
     let (_, unpacked) = scene.cached("1.1.0");
@@ -134,17 +130,15 @@ fn missing_archive_alone_is_a_difference() {
 fn gc_by_age_deletes_what_was_not_used() {
     let scene = filled();
     let dry = scene.run(["cache", "gc", "--unused-for", "25", "--dry-run"]);
-    shows(
-        &dry,
-        "code: 0
---- stdout
-action  address                         version  platform     size
-remove  registry.example.test/acme/net  1.0.0    linux_amd64  1.3 KiB
-would remove 1 package (1.3 KiB)
---- stderr
-would remain: 2 archives (2.7 KiB, unpacked 2.0 KiB) in `[TEMP]/cache`
-",
-    );
+    assert_snapshot!(dry, @"
+    code: 0
+    --- stdout
+    action  address                         version  platform     size
+    remove  registry.example.test/acme/net  1.0.0    linux_amd64  1.3 KiB
+    would remove 1 package (1.3 KiB)
+    --- stderr
+    would remain: 2 archives (2.7 KiB, unpacked 2.0 KiB) in `[TEMP]/cache`
+    ");
     assert_eq!(versions(&scene), ["1.0.0", "1.1.0", "2.0.0"]);
     scene.run(["cache", "gc", "--unused-for", "25"]).expect_code(0);
     assert_eq!(versions(&scene), ["1.1.0", "2.0.0"]);

@@ -4,8 +4,10 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
+use insta::assert_snapshot;
+
 use crate::commands::module_scene::{ModuleScene, file};
-use crate::commands::scene::{HOST, shows, without_digests};
+use crate::commands::scene::{HOST, without_digests};
 use crate::support::Reply;
 use crate::support::archive::{zh, zip};
 use crate::support::tree::names;
@@ -278,14 +280,12 @@ fn gc_deletes_packages_of_modules_by_age_and_size() {
     assert!(outcome.stdout.contains("would remove 1 module"), "{outcome}");
     shows_line(&gc(["--unused-for", "10"]).expect_code(0).stdout, "removed 1 module");
     shows_line(&gc(["--max-size", "0"]).expect_code(0).stdout, "removed 1 module");
-    shows(
-        &scene.scene.run(["cache", "info"]),
-        "code: 0
---- stdout
-0 archives (0 B, unpacked 0 B) in `[TEMP]/cache`
---- stderr
-",
-    );
+    assert_snapshot!(scene.scene.run(["cache", "info"]), @"
+    code: 0
+    --- stdout
+    0 archives (0 B, unpacked 0 B) in `[TEMP]/cache`
+    --- stderr
+    ");
 }
 
 fn shows_line(text: &str, line: &str) {

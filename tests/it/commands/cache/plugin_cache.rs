@@ -6,7 +6,9 @@ use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use crate::commands::scene::{HOST, LINUX, Scene, lock_header, shows};
+use insta::assert_snapshot;
+
+use crate::commands::scene::{HOST, LINUX, Scene, lock_header};
 use crate::support::registry::paths;
 use crate::support::{ProviderSpec, tree};
 
@@ -101,15 +103,13 @@ fn assert_entry_is_whole(scene: &Scene) {
 #[test]
 fn package_goes_into_the_plugin_cache_and_the_root_module_links_to_it() {
     let scene = scene();
-    shows(
-        &scene.install_in("a", []),
-        "code: 0
---- stdout
-installed 1 provider in [TIME]
---- stderr
-installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(scene.install_in("a", []), @"
+    code: 0
+    --- stdout
+    installed 1 provider in [TIME]
+    --- stderr
+    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     assert_linked(&scene, "a");
     let prefix = format!("{HOST}/acme/net/1.0.0/{LINUX}");
     let expected = ["LICENSE.txt", "PLATFORM", EXECUTABLE].map(|name| format!("{prefix}/{name}"));
@@ -125,15 +125,15 @@ installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 
 fn entry_that_the_lock_file_knows_is_linked_without_a_request() {
     let scene = warm();
     for arguments in [["--no-cache"], ["--offline"], ["--locked"]] {
-        shows(
-            &scene.install_in("b", arguments),
-            "code: 0
---- stdout
-installed 1 provider in [TIME]
---- stderr
-installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-",
-        );
+        insta::allow_duplicates! {
+            assert_snapshot!(scene.install_in("b", arguments), @"
+            code: 0
+            --- stdout
+            installed 1 provider in [TIME]
+            --- stderr
+            installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+            ");
+        }
         assert_linked(&scene, "b");
         scene.uninstall_in("b");
     }
@@ -247,10 +247,12 @@ fn entry_that_would_take_hours_or_exhaust_the_stack_is_replaced() {
 #[test]
 fn linked_package_counts_as_installed_while_its_files_are_the_locked_ones() {
     let mut scene = warm();
-    shows(
-        &scene.install_in("a", []),
-        "code: 0\n--- stdout\nkept 1 provider in [TIME]\n--- stderr\n",
-    );
+    assert_snapshot!(scene.install_in("a", []), @"
+    code: 0
+    --- stdout
+    kept 1 provider in [TIME]
+    --- stderr
+    ");
     assert_linked(&scene, "a");
     // Without the setting the root module gets a directory of its own, and the entry is left alone.
     configure(&mut scene, "");
@@ -278,17 +280,14 @@ fn any_entry_will_do_where_the_user_says_so_and_nothing_is_locked() {
     allow_any(&mut scene);
     fs::write(entry(&scene).join("extra"), "").unwrap();
     fs::remove_file(scene.cx.work().join("b/.terraform.lock.hcl")).unwrap();
-    shows(
-        &scene.install_in("b", []),
-        "code: 0
---- stdout
-installed 1 provider in [TIME]
---- stderr
-warning: `registry.example.test/acme/net` 1.0.0 for `linux_amd64` is used from the plugin cache without verification, as \
-`plugin_cache_may_break_dependency_lock_file` allows; the lock file gets no hashes for other platforms
-installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (unauthenticated)
-",
-    );
+    assert_snapshot!(scene.install_in("b", []), @"
+    code: 0
+    --- stdout
+    installed 1 provider in [TIME]
+    --- stderr
+    warning: `registry.example.test/acme/net` 1.0.0 for `linux_amd64` is used from the plugin cache without verification, as `plugin_cache_may_break_dependency_lock_file` allows; the lock file gets no hashes for other platforms
+    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (unauthenticated)
+    ");
     assert_linked(&scene, "b");
     assert_eq!(scene.downloads("acme/net", "1.0.0"), 0);
     let lock_file = scene.cx.read("b/.terraform.lock.hcl");

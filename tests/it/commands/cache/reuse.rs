@@ -2,7 +2,9 @@
 
 use std::fs;
 
-use crate::commands::scene::{HOST, LINUX, Scene, lock_header, shows};
+use insta::assert_snapshot;
+
+use crate::commands::scene::{HOST, LINUX, Scene, lock_header};
 use crate::support::registry::paths;
 use crate::support::{ProviderSpec, tree};
 
@@ -28,15 +30,13 @@ fn share_lock_file(scene: &Scene) -> String {
 #[test]
 fn second_root_module_downloads_no_package() {
     let scene = warm();
-    shows(
-        &scene.install_in("b", []),
-        "code: 0
---- stdout
-installed 1 provider in [TIME]
---- stderr
-installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(scene.install_in("b", []), @"
+    code: 0
+    --- stdout
+    installed 1 provider in [TIME]
+    --- stderr
+    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     assert_eq!(scene.downloads("acme/net", "1.0.0"), 0);
     assert!(!scene.registry.request_lines().is_empty(), "its metadata is asked for");
     let of = |dir: &str| tree::tree_with_digests(&scene.cx.work().join(dir));
@@ -50,15 +50,15 @@ fn lock_file_and_cache_together_need_no_request() {
     for arguments in [[].as_slice(), &["--locked"], &["--offline"]] {
         let usual = ["install", "--platform", LINUX, "--chdir", "b"];
         let arguments = usual.iter().chain(arguments).copied();
-        shows(
-            &scene.cx.run(arguments),
-            "code: 0
---- stdout
-installed 1 provider in [TIME]
---- stderr
-installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-        );
+        insta::allow_duplicates! {
+            assert_snapshot!(scene.cx.run(arguments), @"
+            code: 0
+            --- stdout
+            installed 1 provider in [TIME]
+            --- stderr
+            installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+            ");
+        }
         assert_eq!(scene.registry.request_lines(), [""; 0]);
         assert_eq!(scene.cx.read("b/.terraform.lock.hcl"), lock_file);
         scene.uninstall_in("b");
@@ -110,14 +110,12 @@ fn installed_files_are_none_of_the_caches_own() {
     let installed = scene.installed_in("a", "1.0.0", EXECUTABLE);
     let (_, unpacked) = scene.cached("1.0.0");
     assert!(!is_same_file(&installed, &unpacked.join(EXECUTABLE)));
-    shows(
-        &scene.install_in("a", []),
-        "code: 0
---- stdout
-kept 1 provider in [TIME]
---- stderr
-",
-    );
+    assert_snapshot!(scene.install_in("a", []), @"
+    code: 0
+    --- stdout
+    kept 1 provider in [TIME]
+    --- stderr
+    ");
     assert_eq!(scene.registry.request_lines(), [""; 0]);
 }
 

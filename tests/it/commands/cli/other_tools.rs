@@ -1,6 +1,8 @@
 //! Command lines as typed for `terraform` and other programs.
 
-use crate::commands::scene::{HOST, LINUX, Scene, module, shows};
+use insta::assert_snapshot;
+
+use crate::commands::scene::{HOST, LINUX, Scene, module};
 
 #[test]
 fn providers_lock_takes_the_options_of_terraform() {
@@ -31,18 +33,16 @@ fn providers_commands_need_installed_modules() {
     let scene = Scene::usual();
     let call = format!("module \"far\" {{\n  source = \"{HOST}/acme/far/any\"\n}}\n");
     scene.cx.write("main.tf", call + &module([("acme/net", "")]));
-    shows(
-        &scene.run(["providers", "lock"]),
-        "code: 1
---- stdout
-1 failure
---- stderr
-error: cannot use module `far` ([TEMP]/place/main.tf:1)
-  caused by: it is not installed, and it may require providers
+    assert_snapshot!(scene.run(["providers", "lock"]), @"
+    code: 1
+    --- stdout
+    1 failure
+    --- stderr
+    error: cannot use module `far` ([TEMP]/place/main.tf:1)
+      caused by: it is not installed, and it may require providers
 
-hint: run `provender install --modules-only` first
-",
-    );
+    hint: run `provender install --modules-only` first
+    ");
     assert_eq!(scene.lock_file(), None);
     let outcome = scene.run(["providers", "mirror", "mirror"]).expect_code(1);
     assert!(outcome.stderr.contains("cannot use module `far`"), "{outcome}");
@@ -51,25 +51,21 @@ hint: run `provender install --modules-only` first
 #[test]
 fn command_of_another_tool_gets_a_hint() {
     let scene = Scene::usual();
-    shows(
-        &scene.run(["init", "-backend=false"]),
-        "code: 2
---- stdout
---- stderr
-error: unrecognized subcommand 'init'
+    assert_snapshot!(scene.run(["init", "-backend=false"]), @"
+    code: 2
+    --- stdout
+    --- stderr
+    error: unrecognized subcommand 'init'
 
-hint: run `provender install`; the pre-commit hook `terraform_providers_lock` does not need `init` with `--hook-config=--mode=always-regenerate-lockfile`
-",
-    );
-    shows(
-        &scene.run(["install", "-upgrade"]),
-        "code: 2
---- stdout
---- stderr
-error: unexpected argument '-u' found
+    hint: run `provender install`; the pre-commit hook `terraform_providers_lock` does not need `init` with `--hook-config=--mode=always-regenerate-lockfile`
+    ");
+    assert_snapshot!(scene.run(["install", "-upgrade"]), @"
+    code: 2
+    --- stdout
+    --- stderr
+    error: unexpected argument '-u' found
 
-hint: use two hyphens: `--upgrade`
-",
-    );
+    hint: use two hyphens: `--upgrade`
+    ");
     assert_eq!(scene.registry.request_lines(), [""; 0]);
 }

@@ -1,8 +1,9 @@
 //! The forms of output: JSON, quiet, verbose, coloured.
 
+use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::scene::{LINUX, Scene, shows};
+use crate::commands::scene::{LINUX, Scene};
 use crate::support::ProviderSpec;
 
 const NET: &str = "registry.example.test/acme/net";
@@ -120,22 +121,18 @@ fn usage_errors_as_json() {
 fn quiet_prints_the_answer_alone() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").warning("old");
     let scene = Scene::of([net]);
-    shows(
-        &scene.mirror(["-q", NET]),
-        "code: 0
---- stdout
---- stderr
-",
-    );
-    shows(
-        &scene.run(["versions", "-q", NET]),
-        "code: 0
---- stdout
-version  protocols  platforms
-1.0.0    5.0        darwin_arm64, linux_amd64
---- stderr
-",
-    );
+    assert_snapshot!(scene.mirror(["-q", NET]), @"
+    code: 0
+    --- stdout
+    --- stderr
+    ");
+    assert_snapshot!(scene.run(["versions", "-q", NET]), @"
+    code: 0
+    --- stdout
+    version  protocols  platforms
+    1.0.0    5.0        darwin_arm64, linux_amd64
+    --- stderr
+    ");
 }
 
 #[test]

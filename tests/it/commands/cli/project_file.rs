@@ -2,8 +2,10 @@
 
 use std::fs;
 
+use insta::assert_snapshot;
+
 use crate::commands::mirror::modules as mirror_modules;
-use crate::commands::scene::{HOST, LINUX, Scene, shows};
+use crate::commands::scene::{HOST, LINUX, Scene};
 use crate::support::{Outcome, ProviderSpec};
 
 const NET: &str = "registry.example.test/acme/net";
@@ -36,17 +38,15 @@ fn locked(scene: &Scene) -> Option<String> {
 fn a_typo_is_reported_with_its_line_and_nothing_changes() {
     let scene = scene("platforms = [\"linux_amd64\"]\ndney \"acme/net\" {}\n\nmin_agee = 1\n");
     scene.root([("acme/net", "")]);
-    shows(
-        &scene.install([]),
-        "code: 2
---- stdout
---- stderr
-error: cannot use the project file `[TEMP]/place/provender.hcl`
-  caused by: it has 2 problems
-  line 2, column 1: unknown block `dney`; did you mean `deny`?
-  line 4, column 1: unknown argument `min_agee`; did you mean `min_age`?
-",
-    );
+    assert_snapshot!(scene.install([]), @"
+    code: 2
+    --- stdout
+    --- stderr
+    error: cannot use the project file `[TEMP]/place/provender.hcl`
+      caused by: it has 2 problems
+      line 2, column 1: unknown block `dney`; did you mean `deny`?
+      line 4, column 1: unknown argument `min_agee`; did you mean `min_age`?
+    ");
     assert_eq!(scene.lock_file(), None);
     scene.run(["cache", "info"]).expect_code(0);
 }
@@ -194,16 +194,14 @@ fn modules_of_the_file_are_mirrored_with_their_own_count() {
 #[test]
 fn without_a_file_a_mirror_needs_to_be_told_what_it_gets() {
     let scene = Scene::usual();
-    shows(
-        &scene.mirror([]),
-        "code: 2
---- stdout
---- stderr
-error: the following required arguments were not provided: <ADDRESS|--root <DIR>...|--recursive|--lock <FILE>...>
+    assert_snapshot!(scene.mirror([]), @"
+    code: 2
+    --- stdout
+    --- stderr
+    error: the following required arguments were not provided: <ADDRESS|--root <DIR>...|--recursive|--lock <FILE>...>
 
-hint: name what to mirror, or describe it in `provender.hcl`
-",
-    );
+    hint: name what to mirror, or describe it in `provender.hcl`
+    ");
 }
 
 const DENIED: &str = "`registry.example.test/acme/net` 2.1.0 is denied: deletes buckets ([TEMP]/place/provender.hcl)";
@@ -244,18 +242,16 @@ fn a_locked_version_that_is_denied_is_an_error_until_it_is_allowed_again() {
     let lock_file = scene.lock_file();
     assert_eq!(locked(&scene).as_deref(), Some("2.1.0"));
     scene.cx.write("provender.hcl", deny());
-    shows(
-        &scene.install([]),
-        "code: 12
---- stdout
-1 failure
---- stderr
-error: `registry.example.test/acme/net` 2.1.0 is denied: deletes buckets ([TEMP]/place/provender.hcl)
+    assert_snapshot!(scene.install([]), @r#"
+    code: 12
+    --- stdout
+    1 failure
+    --- stderr
+    error: `registry.example.test/acme/net` 2.1.0 is denied: deletes buckets ([TEMP]/place/provender.hcl)
 
-hint: run `provender lock --upgrade` to select another version if the lock file has this one
-hint: to use it anyway, add `allow \"registry.example.test/acme/net@2.1.0\" {}` to the end of the project file
-",
-    );
+    hint: run `provender lock --upgrade` to select another version if the lock file has this one
+    hint: to use it anyway, add `allow "registry.example.test/acme/net@2.1.0" {}` to the end of the project file
+    "#);
     for arguments in [
         &["install", "--locked", "--platform", LINUX][..],
         &["lock", "--platform", LINUX],

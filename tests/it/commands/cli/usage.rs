@@ -1,65 +1,59 @@
 //! What users read when the command line makes no sense.
 
-use crate::commands::scene::{Scene, shows};
+use insta::assert_snapshot;
+
+use crate::commands::scene::Scene;
 
 const NET: &str = "registry.example.test/acme/net";
 
 #[test]
 fn constraint_that_does_not_parse() {
-    shows(
-        &Scene::usual().run(["versions", "registry.example.test/acme/net@=>1"]),
-        "code: 2
---- stdout
---- stderr
-error: `registry.example.test/acme/net@=>1` has no valid version constraint after the `@`
-  caused by: `=>1` is not a version constraint: `=>1` has an operator that Terraform lacks
+    assert_snapshot!(Scene::usual().run(["versions", "registry.example.test/acme/net@=>1"]), @"
+    code: 2
+    --- stdout
+    --- stderr
+    error: `registry.example.test/acme/net@=>1` has no valid version constraint after the `@`
+      caused by: `=>1` is not a version constraint: `=>1` has an operator that Terraform lacks
 
-hint: use `>=` instead
-",
-    );
+    hint: use `>=` instead
+    ");
 }
 
 #[test]
 fn module_address() {
-    shows(
-        &Scene::usual().run(["lock", "terraform-aws-modules/vpc/aws"]),
-        "code: 2
---- stdout
---- stderr
-error: `terraform-aws-modules/vpc/aws` is a module address, but this command only accepts providers
+    assert_snapshot!(Scene::usual().run(["lock", "terraform-aws-modules/vpc/aws"]), @"
+    code: 2
+    --- stdout
+    --- stderr
+    error: `terraform-aws-modules/vpc/aws` is a module address, but this command only accepts providers
 
-hint: the host name in a provider address must contain a dot, e.g. `example.com/acme/net`
-",
-    );
+    hint: the host name in a provider address must contain a dot, e.g. `example.com/acme/net`
+    ");
 }
 
 #[test]
 fn address_that_is_none() {
-    shows(
-        &Scene::usual().run(["versions", "registry.example.test/acme/n_t"]),
-        "code: 2
---- stdout
---- stderr
-error: `registry.example.test/acme/n_t` is not a provider address
-  caused by: provider address `registry.example.test/acme/n_t` has the invalid type `n_t`
+    assert_snapshot!(Scene::usual().run(["versions", "registry.example.test/acme/n_t"]), @"
+    code: 2
+    --- stdout
+    --- stderr
+    error: `registry.example.test/acme/n_t` is not a provider address
+      caused by: provider address `registry.example.test/acme/n_t` has the invalid type `n_t`
 
-hint: use only letters, digits and single hyphens, and no hyphen at either end
-",
-    );
+    hint: use only letters, digits and single hyphens, and no hyphen at either end
+    ");
 }
 
 #[test]
 fn platform_that_is_none() {
-    shows(
-        &Scene::usual().run(["mirror", "--to", "m", "--platform", "linux", NET]),
-        "code: 2
---- stdout
---- stderr
-error: `linux` is not a platform; expected OS_ARCH, e.g. `linux_amd64`
+    assert_snapshot!(Scene::usual().run(["mirror", "--to", "m", "--platform", "linux", NET]), @"
+    code: 2
+    --- stdout
+    --- stderr
+    error: `linux` is not a platform; expected OS_ARCH, e.g. `linux_amd64`
 
-hint: try `linux_amd64`
-",
-    );
+    hint: try `linux_amd64`
+    ");
 }
 
 #[test]
@@ -87,35 +81,29 @@ fn command_lines_that_make_no_sense() {
 fn variable_with_an_unknown_tool() {
     let mut scene = Scene::usual();
     scene.cx.env("PROVENDER_TOOL", "pulumi");
-    shows(
-        &scene.run(["versions", NET]),
-        "code: 2
---- stdout
---- stderr
-error: invalid value in the environment variable `PROVENDER_TOOL`
-  caused by: `pulumi` is neither `terraform` nor `tofu`
-",
-    );
+    assert_snapshot!(scene.run(["versions", NET]), @"
+    code: 2
+    --- stdout
+    --- stderr
+    error: invalid value in the environment variable `PROVENDER_TOOL`
+      caused by: `pulumi` is neither `terraform` nor `tofu`
+    ");
 }
 
 #[test]
 fn directory_that_is_not_there() {
-    shows(
-        &Scene::usual().run(["-C", "nowhere", "install"]),
-        "code: 1
---- stdout
---- stderr
-error: `[TEMP]/place/nowhere` is not a directory
-",
-    );
-    shows(
-        &Scene::usual().mirror(["--root", "nowhere"]),
-        "code: 1
---- stdout
---- stderr
-error: `[TEMP]/place/nowhere` is not a directory
-",
-    );
+    assert_snapshot!(Scene::usual().run(["-C", "nowhere", "install"]), @"
+    code: 1
+    --- stdout
+    --- stderr
+    error: `[TEMP]/place/nowhere` is not a directory
+    ");
+    assert_snapshot!(Scene::usual().mirror(["--root", "nowhere"]), @"
+    code: 1
+    --- stdout
+    --- stderr
+    error: `[TEMP]/place/nowhere` is not a directory
+    ");
 }
 
 #[test]

@@ -1,11 +1,12 @@
 //! `explain`: who would serve a provider, how its host is found, whose credentials are used.
 
+use insta::assert_snapshot;
 use serde_json::{Value, json};
 
 use crate::support::registry::paths;
 use crate::support::{Reply, TestServer};
 
-use crate::commands::scene::{HOST, LINUX, Scene, shows};
+use crate::commands::scene::{HOST, LINUX, Scene};
 
 fn explained(scene: &Scene, code: i32) -> Value {
     let address = format!("{HOST}/acme/net");
@@ -21,19 +22,17 @@ fn registry_is_shown_with_its_host_block_and_the_variable_of_its_token() {
     scene.cx.filter(&scene.registry.host(), "[HOST]");
     let address = format!("{HOST}/acme/net@< 2");
     let outcome = scene.run(["explain", &address, "--platform", LINUX]);
-    shows(
-        &outcome,
-        "code: 0
---- stdout
-`registry.example.test/acme/net`
-1. the provider's registry: asked, no implied local mirror has it; 3 versions
-version 1.1.0 comes from 1: `https://[HOST]/archives/acme/net/1.1.0/terraform-provider-net_1.1.0_linux_amd64.zip`
-services of `registry.example.test` come from the `host` block in `[TEMP]/cli.tfrc:1`
-provider registry of `registry.example.test`: `https://[HOST]/v1/providers/`
-credentials for `registry.example.test`: the environment variable `TF_TOKEN_registry_example_test`
---- stderr
-",
-    );
+    assert_snapshot!(outcome, @"
+    code: 0
+    --- stdout
+    `registry.example.test/acme/net`
+    1. the provider's registry: asked, no implied local mirror has it; 3 versions
+    version 1.1.0 comes from 1: `https://[HOST]/archives/acme/net/1.1.0/terraform-provider-net_1.1.0_linux_amd64.zip`
+    services of `registry.example.test` come from the `host` block in `[TEMP]/cli.tfrc:1`
+    provider registry of `registry.example.test`: `https://[HOST]/v1/providers/`
+    credentials for `registry.example.test`: the environment variable `TF_TOKEN_registry_example_test`
+    --- stderr
+    ");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! `list`: root modules and mirrors.
 
-use crate::commands::scene::{Scene, shows};
+use crate::commands::scene::Scene;
+use insta::assert_snapshot;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,23 +15,23 @@ fn root_module_shows_what_is_locked_and_installed() {
     scene.install_in("b", []).expect_code(0);
     scene.uninstall_in("b");
     scene.registry.clear_requests();
-    shows(
-        &scene.run(["list", "--recursive"]),
-        "code: 0
---- stdout
-address                         locked  installed  module  root
-registry.example.test/acme/net  1.0.0   1.0.0              a
-registry.example.test/acme/net  1.1.0   -                  b
---- stderr
-",
-    );
+    assert_snapshot!(scene.run(["list", "--recursive"]), @"
+    code: 0
+    --- stdout
+    address                         locked  installed  module  root
+    registry.example.test/acme/net  1.0.0   1.0.0              a
+    registry.example.test/acme/net  1.1.0   -                  b
+    --- stderr
+    ");
     let document = scene.run(["list", "--json", "-C", "a"]).expect_code(0).json();
     assert_eq!(document["listed"][0]["locked"], "1.0.0");
     assert_eq!(document["listed"][0]["installed"][0], "1.0.0");
-    shows(
-        &scene.run(["list"]),
-        "code: 0\n--- stdout\nnothing is locked or installed\n--- stderr\n",
-    );
+    assert_snapshot!(scene.run(["list"]), @"
+    code: 0
+    --- stdout
+    nothing is locked or installed
+    --- stderr
+    ");
     assert_eq!(scene.registry.request_lines(), [""; 0]);
 }
 
@@ -80,16 +81,14 @@ fn mirror_shows_versions_platforms_sizes_and_signers() {
     for date in dates {
         outcome.stdout = outcome.stdout.replace(&date, "2026-12-24");
     }
-    shows(
-        &outcome,
-        "code: 0
---- stdout
-address                         version  platforms                  size     verified as                 signed      wanted      by
-registry.example.test/acme/net  1.0.0    linux_amd64                1.3 KiB  signed by [KEY]  2026-12-24  2026-12-24
-registry.example.test/acme/net  2.0.0    darwin_arm64, linux_amd64  2.7 KiB  signed by [KEY]  2026-12-24  2026-12-24
---- stderr
-",
-    );
+    assert_snapshot!(outcome, @"
+    code: 0
+    --- stdout
+    address                         version  platforms                  size     verified as                 signed      wanted      by
+    registry.example.test/acme/net  1.0.0    linux_amd64                1.3 KiB  signed by [KEY]  2026-12-24  2026-12-24
+    registry.example.test/acme/net  2.0.0    darwin_arm64, linux_amd64  2.7 KiB  signed by [KEY]  2026-12-24  2026-12-24
+    --- stderr
+    ");
     let document = scene.run(["list", "--json", "--mirror", "mirror"]).expect_code(0).json();
     assert_eq!(document["packages"].as_array().unwrap().len(), 3);
     let [older, newer] = [0, 1].map(|at| &document["mirrored"][at]);

@@ -1,8 +1,9 @@
 //! `outdated`: what is locked, what is allowed, what there is.
 
+use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::scene::{HOST, Scene, shows};
+use crate::commands::scene::{HOST, Scene};
 use crate::support::ProviderSpec;
 
 /// `acme/net` up to 2.0.0 with a prerelease beyond, `acme/dns` with prereleases alone.
@@ -24,17 +25,15 @@ fn versions_of_all_required_providers_as_one_block() {
     scene.root([("acme/net", "~> 1.0"), ("acme/dns", "")]);
     locked(&scene, ".", "1.0.0");
     let before = scene.lock_file();
-    shows(
-        &scene.run(["outdated", "--all"]),
-        "code: 0
---- stdout
-address                         current  allowed  newest
-registry.example.test/acme/dns  -        -        0.9.0-rc1 (prerelease)
-registry.example.test/acme/net  1.0.0    1.1.0    2.0.0, 2.1.0-beta1 (prerelease)
-1 of 2 providers can be upgraded within their constraints; 1 has a new major version
---- stderr
-",
-    );
+    assert_snapshot!(scene.run(["outdated", "--all"]), @"
+    code: 0
+    --- stdout
+    address                         current  allowed  newest
+    registry.example.test/acme/dns  -        -        0.9.0-rc1 (prerelease)
+    registry.example.test/acme/net  1.0.0    1.1.0    2.0.0, 2.1.0-beta1 (prerelease)
+    1 of 2 providers can be upgraded within their constraints; 1 has a new major version
+    --- stderr
+    ");
     assert_eq!(scene.lock_file(), before);
     let asked = scene.registry.request_lines();
     assert!(asked.iter().all(|line| !line.contains("download")), "{asked:?}");
@@ -47,17 +46,15 @@ fn providers_that_are_up_to_date_are_left_out_and_root_modules_counted() {
         scene.root_in(dir, [("acme/net", "~> 1.0"), ("acme/dns", "")]);
         locked(&scene, dir, version);
     }
-    shows(
-        &scene.run(["outdated", "--recursive"]),
-        "code: 0
---- stdout
-address                         current  allowed  newest                           roots
-registry.example.test/acme/net  1.0.0    1.1.0    2.0.0, 2.1.0-beta1 (prerelease)  2
-registry.example.test/acme/net  1.1.0    1.1.0    2.0.0, 2.1.0-beta1 (prerelease)  1
-1 of 2 providers can be upgraded within their constraints; 1 has a new major version
---- stderr
-",
-    );
+    assert_snapshot!(scene.run(["outdated", "--recursive"]), @"
+    code: 0
+    --- stdout
+    address                         current  allowed  newest                           roots
+    registry.example.test/acme/net  1.0.0    1.1.0    2.0.0, 2.1.0-beta1 (prerelease)  2
+    registry.example.test/acme/net  1.1.0    1.1.0    2.0.0, 2.1.0-beta1 (prerelease)  1
+    1 of 2 providers can be upgraded within their constraints; 1 has a new major version
+    --- stderr
+    ");
 }
 
 #[test]

@@ -2,9 +2,10 @@
 
 use std::fs;
 
+use insta::assert_snapshot;
 use serde_json::{Value, json};
 
-use crate::commands::scene::{HOST, Scene, shows};
+use crate::commands::scene::{HOST, Scene};
 use crate::support::{ProviderSpec, Reply};
 
 /// A registry of `acme/net` and of modules: `acme/far/any` up to 2.0.0 and `acme/deep/any`, which has a prerelease, too.
@@ -63,19 +64,17 @@ fn modules_stand_among_providers_and_what_is_installed_is_followed() {
     let below = call("inner", "deep/any", "< 1.0");
     installed(&scene, ".", &[("far", "far/any", "1.0.0", below)]);
     let manifest = scene.cx.read(".terraform/modules/modules.json");
-    shows(
-        &scene.run(["outdated", "--all"]),
-        "code: 0
---- stdout
-address                                  current  allowed  newest                         module
-registry.example.test/acme/deep/any      -        0.3.0    0.3.0, 0.4.0-rc1 (prerelease)  far.inner
-registry.example.test/acme/far/any       1.0.0    1.2.0    2.0.0                          far
-registry.example.test/acme/far/any//sub  -        2.0.0    2.0.0                          new
-1 of 3 modules can be upgraded within their constraints; 1 has a new major version
---- stderr
-warning: left out the requirements of 2 modules not installed yet; run `provender install --modules-only` first
-",
-    );
+    assert_snapshot!(scene.run(["outdated", "--all"]), @"
+    code: 0
+    --- stdout
+    address                                  current  allowed  newest                         module
+    registry.example.test/acme/deep/any      -        0.3.0    0.3.0, 0.4.0-rc1 (prerelease)  far.inner
+    registry.example.test/acme/far/any       1.0.0    1.2.0    2.0.0                          far
+    registry.example.test/acme/far/any//sub  -        2.0.0    2.0.0                          new
+    1 of 3 modules can be upgraded within their constraints; 1 has a new major version
+    --- stderr
+    warning: left out the requirements of 2 modules not installed yet; run `provender install --modules-only` first
+    ");
     assert_eq!(scene.cx.read(".terraform/modules/modules.json"), manifest);
     assert_eq!((asked(&scene, "far"), asked(&scene, "deep")), (1, 1));
     let lines = scene.registry.request_lines();

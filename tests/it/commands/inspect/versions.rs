@@ -1,6 +1,8 @@
 //! `versions`.
 
-use crate::commands::scene::{Scene, shows};
+use insta::assert_snapshot;
+
+use crate::commands::scene::Scene;
 use crate::support::ProviderSpec;
 
 const NET: &str = "registry.example.test/acme/net";
@@ -14,45 +16,39 @@ fn versions_are_a_table_with_the_newest_first() {
         .version("1.10.0")
         .platforms(["linux_amd64"]);
     let scene = Scene::of([net]);
-    shows(
-        &scene.run(["versions", NET]),
-        "code: 0
---- stdout
-version    protocols  platforms
-2.0.0-rc1  5.0, 6.0   darwin_arm64, linux_amd64
-1.10.0     5.0        linux_amd64
-1.0.0      5.0        darwin_arm64, linux_amd64
---- stderr
-",
-    );
+    assert_snapshot!(scene.run(["versions", NET]), @"
+    code: 0
+    --- stdout
+    version    protocols  platforms
+    2.0.0-rc1  5.0, 6.0   darwin_arm64, linux_amd64
+    1.10.0     5.0        linux_amd64
+    1.0.0      5.0        darwin_arm64, linux_amd64
+    --- stderr
+    ");
 }
 
 #[test]
 fn constraint_leaves_out_the_rest() {
-    shows(
-        &Scene::usual().run(["versions", "registry.example.test/acme/net@~>1.0"]),
-        "code: 0
---- stdout
-version  protocols  platforms
-1.1.0    5.0        darwin_arm64, linux_amd64
-1.0.0    5.0        darwin_arm64, linux_amd64
---- stderr
-",
-    );
+    assert_snapshot!(Scene::usual().run(["versions", "registry.example.test/acme/net@~>1.0"]), @"
+    code: 0
+    --- stdout
+    version  protocols  platforms
+    1.1.0    5.0        darwin_arm64, linux_amd64
+    1.0.0    5.0        darwin_arm64, linux_amd64
+    --- stderr
+    ");
 }
 
 #[test]
 fn constraint_that_nothing_meets_is_not_found() {
-    shows(
-        &Scene::usual().run(["versions", "registry.example.test/acme/net@>=3"]),
-        "code: 12
---- stdout
---- stderr
-error: no version of `registry.example.test/acme/net` matches `>= 3.0.0`
+    assert_snapshot!(Scene::usual().run(["versions", "registry.example.test/acme/net@>=3"]), @"
+    code: 12
+    --- stdout
+    --- stderr
+    error: no version of `registry.example.test/acme/net` matches `>= 3.0.0`
 
-hint: the newest version is 2.0.0; run `provender versions registry.example.test/acme/net` to list all versions
-",
-    );
+    hint: the newest version is 2.0.0; run `provender versions registry.example.test/acme/net` to list all versions
+    ");
 }
 
 #[test]
@@ -63,17 +59,15 @@ fn odd_versions_and_words_of_the_registry_are_shown() {
         .only_listed("v2")
         .only_listed("nightly")
         .warning("This provider is no longer maintained.");
-    shows(
-        &Scene::of([net]).run(["versions", NET]),
-        "code: 0
---- stdout
-version  protocols  platforms
-1.0.0    5.0        darwin_arm64, linux_amd64
---- stderr
-warning: the registry has a warning about `registry.example.test/acme/net`: This provider is no longer maintained.
-warning: skipped versions of `registry.example.test/acme/net` that cannot be parsed: `v2`, `nightly`
-",
-    );
+    assert_snapshot!(Scene::of([net]).run(["versions", NET]), @"
+    code: 0
+    --- stdout
+    version  protocols  platforms
+    1.0.0    5.0        darwin_arm64, linux_amd64
+    --- stderr
+    warning: the registry has a warning about `registry.example.test/acme/net`: This provider is no longer maintained.
+    warning: skipped versions of `registry.example.test/acme/net` that cannot be parsed: `v2`, `nightly`
+    ");
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! `install` with addresses.
 
-use crate::commands::scene::{HOST, LINUX, Scene, shows};
+use insta::assert_snapshot;
+
+use crate::commands::scene::{HOST, LINUX, Scene};
 use crate::support::tree;
 
 /// The files of packages, without the notes beside them.
@@ -14,15 +16,13 @@ fn packages(names: &[String]) -> Vec<String> {
 fn packages_are_unpacked_into_the_directory() {
     let scene = Scene::usual();
     let outcome = scene.install(["--dir", "plugins", "registry.example.test/acme/net@~>1.0"]);
-    shows(
-        &outcome,
-        "code: 0
---- stdout
-installed 1 package (1.3 KiB)
---- stderr
-installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(outcome, @"
+    code: 0
+    --- stdout
+    installed 1 package (1.3 KiB)
+    --- stderr
+    installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     assert_eq!(
         packages(&scene.names("plugins")),
         ["LICENSE.txt", "PLATFORM", "terraform-provider-net_v1.1.0_x5"]
@@ -43,18 +43,16 @@ fn several_platforms_and_addresses_are_one_run() {
         "registry.example.test/acme/net@1.0.0",
         "registry.example.test/acme/net@2.0.0",
     ]);
-    shows(
-        &outcome,
-        "code: 0
---- stdout
-installed 4 packages (5.5 KiB)
---- stderr
-installed `registry.example.test/acme/net` 1.0.0 for `darwin_arm64` (signed, 1.3 KiB)
-installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-installed `registry.example.test/acme/net` 2.0.0 for `darwin_arm64` (signed, 1.3 KiB)
-installed `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(outcome, @"
+    code: 0
+    --- stdout
+    installed 4 packages (5.5 KiB)
+    --- stderr
+    installed `registry.example.test/acme/net` 1.0.0 for `darwin_arm64` (signed, 1.3 KiB)
+    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    installed `registry.example.test/acme/net` 2.0.0 for `darwin_arm64` (signed, 1.3 KiB)
+    installed `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     assert_eq!(packages(&scene.names("plugins")).len(), 12);
 }
 
@@ -64,14 +62,12 @@ fn package_that_is_there_is_kept() {
     let address = "registry.example.test/acme/net@1.0.0";
     scene.install(["--dir", "plugins", address]).expect_code(0);
     scene.registry.clear_requests();
-    shows(
-        &scene.install(["--dir", "plugins", address]),
-        "code: 0
---- stdout
-kept 1 package
---- stderr
-",
-    );
+    assert_snapshot!(scene.install(["--dir", "plugins", address]), @"
+    code: 0
+    --- stdout
+    kept 1 package
+    --- stderr
+    ");
     let download = format!("/v1/providers/acme/net/1.0.0/download/{}", LINUX.replace('_', "/"));
     assert_eq!(scene.registry.requests_for(&download).len(), 0);
 }
@@ -79,28 +75,24 @@ kept 1 package
 #[test]
 fn address_needs_a_target_directory() {
     let scene = Scene::usual();
-    shows(
-        &scene.install(["registry.example.test/acme/net@1.0.0"]),
-        "code: 2
---- stdout
---- stderr
-error: `install registry.example.test/acme/net@1.0.0` needs a target directory
+    assert_snapshot!(scene.install(["registry.example.test/acme/net@1.0.0"]), @"
+    code: 2
+    --- stdout
+    --- stderr
+    error: `install registry.example.test/acme/net@1.0.0` needs a target directory
 
-hint: add `--dir DIR`; without an address, `provender install` installs what the root module needs
-",
-    );
+    hint: add `--dir DIR`; without an address, `provender install` installs what the root module needs
+    ");
     assert_eq!(tree::names(&scene.cx.home()), [""; 0]);
     scene.root_in("envs/dev", []);
-    shows(
-        &scene.install(["./envs/dev"]),
-        "code: 2
---- stdout
---- stderr
-error: `./envs/dev` is a directory, not an address
+    assert_snapshot!(scene.install(["./envs/dev"]), @"
+    code: 2
+    --- stdout
+    --- stderr
+    error: `./envs/dev` is a directory, not an address
 
-hint: use `--chdir ./envs/dev` to work on the root module there, or `--root ./envs/dev` with `mirror`
-",
-    );
+    hint: use `--chdir ./envs/dev` to work on the root module there, or `--root ./envs/dev` with `mirror`
+    ");
 }
 
 #[test]
@@ -108,20 +100,18 @@ fn package_for_an_unpublished_platform_fails_and_the_rest_is_installed() {
     let scene = Scene::usual();
     let address = "registry.example.test/acme/net@1.0.0";
     let outcome = scene.install(["-j1", "--platform", "plan9_arm", "--dir", "plugins", address]);
-    shows(
-        &outcome,
-        "code: 12
---- stdout
-installed 1 package (1.3 KiB), 1 failure
---- stderr
-installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-failed `registry.example.test/acme/net` 1.0.0 for `plan9_arm`
-error: cannot install `registry.example.test/acme/net` 1.0.0 for `plan9_arm`
-  caused by: `registry.example.test/acme/net` 1.0.0 is not published for `plan9_arm`
+    assert_snapshot!(outcome, @"
+    code: 12
+    --- stdout
+    installed 1 package (1.3 KiB), 1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `plan9_arm`
+    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    error: cannot install `registry.example.test/acme/net` 1.0.0 for `plan9_arm`
+      caused by: `registry.example.test/acme/net` 1.0.0 is not published for `plan9_arm`
 
-hint: 1.0.0 is published for: darwin_arm64, linux_amd64
-",
-    );
+    hint: 1.0.0 is published for: darwin_arm64, linux_amd64
+    ");
     assert_eq!(packages(&scene.names("plugins")).len(), 3);
 }
 
@@ -150,14 +140,12 @@ fn root_module_options_make_no_sense_with_addresses() {
     scene.install(["--locked", address]).expect_code(2);
     scene.install(["--dir", "plugins"]).expect_code(2);
     scene.root([("acme/net", "")]);
-    shows(
-        &scene.install(["--platform", "darwin_arm64"]),
-        "code: 2
---- stdout
---- stderr
-error: a root module can only be installed for one platform, got 2
+    assert_snapshot!(scene.install(["--platform", "darwin_arm64"]), @"
+    code: 2
+    --- stdout
+    --- stderr
+    error: a root module can only be installed for one platform, got 2
 
-hint: to get packages for several platforms, use `provender mirror --root DIR --to DEST`; to lock their hashes, use `provender lock`
-",
-    );
+    hint: to get packages for several platforms, use `provender mirror --root DIR --to DEST`; to lock their hashes, use `provender lock`
+    ");
 }

@@ -1,6 +1,8 @@
 //! `install` and the lock file's say: hashes that must fit, and `--locked`.
 
-use crate::commands::scene::{HOST, Scene, shows, without_digests};
+use insta::assert_snapshot;
+
+use crate::commands::scene::{HOST, Scene, without_digests};
 use crate::support::ProviderSpec;
 
 /// An `h1:` that no package has.
@@ -27,19 +29,17 @@ fn package_that_fits_no_locked_hash_is_refused() {
     scene.cx.filter(&scene.registry.h1("acme/net", "1.0.0", "linux_amd64"), "[H1]");
     scene.cx.filter(&scene.registry.zh("acme/net", "1.0.0", "linux_amd64"), "[ZH]");
     scene.cx.write(".terraform.lock.hcl", lock_with_hash(WRONG));
-    shows(
-        &scene.install([]),
-        "code: 10
---- stdout
-1 failure
---- stderr
-failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-  caused by: the package's hashes are `[ZH]`, `[H1]`, but the lock file allows `h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=`
+    assert_snapshot!(scene.install([]), @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+    error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: the package's hashes are `[ZH]`, `[H1]`, but the lock file allows `h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=`
 
-hint: if the publisher replaced the package, find out why before you delete its entry from the lock file; if only other platforms are locked, add this one with `provender lock`
-",
-    );
+    hint: if the publisher replaced the package, find out why before you delete its entry from the lock file; if only other platforms are locked, add this one with `provender lock`
+    ");
     assert_eq!(scene.lock_file(), Some(lock_with_hash(WRONG)));
     let files = scene.names(".terraform/providers");
     assert!(files.iter().all(|name| name.ends_with('/')), "{files:?}");
@@ -70,15 +70,13 @@ fn locked_installs_what_the_lock_file_names_and_leaves_it() {
     let zh = scene.registry.zh("acme/net", "1.0.0", "linux_amd64");
     scene.cx.write(".terraform.lock.hcl", lock_with_hash(&zh));
     std::fs::remove_dir_all(scene.cx.work().join(".terraform")).unwrap();
-    shows(
-        &scene.install(["--locked"]),
-        "code: 0
---- stdout
-installed 1 provider in [TIME]
---- stderr
-installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(scene.install(["--locked"]), @"
+    code: 0
+    --- stdout
+    installed 1 provider in [TIME]
+    --- stderr
+    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     // The `h1:` is new, but that is neither written nor an error.
     assert_eq!(scene.lock_file(), Some(lock_with_hash(&zh)));
 }
@@ -87,16 +85,14 @@ installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 
 fn locked_refuses_a_provider_that_is_not_locked() {
     let scene = Scene::usual();
     scene.root([("acme/net", "1.0.0")]);
-    shows(
-        &scene.install(["--locked"]),
-        "code: 11
---- stdout
---- stderr
-error: the lock file `.terraform.lock.hcl` does not match the configuration: `registry.example.test/acme/net` is not locked
+    assert_snapshot!(scene.install(["--locked"]), @"
+    code: 11
+    --- stdout
+    --- stderr
+    error: the lock file `.terraform.lock.hcl` does not match the configuration: `registry.example.test/acme/net` is not locked
 
-hint: run `provender lock`, with `--platform` if several are locked, then commit the lock files
-",
-    );
+    hint: run `provender lock`, with `--platform` if several are locked, then commit the lock files
+    ");
     assert_eq!(scene.registry.request_lines(), [""; 0]);
     assert_eq!(scene.lock_file(), None);
     assert_eq!(scene.names(".terraform"), [""; 0]);
@@ -107,27 +103,23 @@ fn locked_refuses_a_version_that_the_constraints_no_longer_allow() {
     let scene = installed("1.0.0");
     let lock_file = scene.lock_file();
     scene.root([("acme/net", "~> 2.0")]);
-    shows(
-        &scene.install(["--locked"]),
-        "code: 11
---- stdout
---- stderr
-error: the lock file `.terraform.lock.hcl` does not match the configuration: `registry.example.test/acme/net` is locked at 1.0.0, but `~> 2.0` is required
+    assert_snapshot!(scene.install(["--locked"]), @"
+    code: 11
+    --- stdout
+    --- stderr
+    error: the lock file `.terraform.lock.hcl` does not match the configuration: `registry.example.test/acme/net` is locked at 1.0.0, but `~> 2.0` is required
 
-hint: run `provender lock --upgrade registry.example.test/acme/net`, then commit the lock file
-",
-    );
-    shows(
-        &scene.install([]),
-        "code: 11
---- stdout
-1 failure
---- stderr
-error: the lock file selects `registry.example.test/acme/net` 1.0.0, but the configuration requires `~> 2.0`
+    hint: run `provender lock --upgrade registry.example.test/acme/net`, then commit the lock file
+    ");
+    assert_snapshot!(scene.install([]), @"
+    code: 11
+    --- stdout
+    1 failure
+    --- stderr
+    error: the lock file selects `registry.example.test/acme/net` 1.0.0, but the configuration requires `~> 2.0`
 
-hint: run `provender lock --upgrade registry.example.test/acme/net` to select another version, or change the constraint
-",
-    );
+    hint: run `provender lock --upgrade registry.example.test/acme/net` to select another version, or change the constraint
+    ");
     assert_eq!(scene.lock_file(), lock_file);
 }
 
@@ -135,16 +127,14 @@ hint: run `provender lock --upgrade registry.example.test/acme/net` to select an
 fn locked_refuses_an_entry_that_nothing_requires() {
     let scene = installed("1.0.0");
     scene.cx.write("main.tf", "locals {}\n");
-    shows(
-        &scene.install(["--locked"]),
-        "code: 11
---- stdout
---- stderr
-error: the lock file `.terraform.lock.hcl` does not match the configuration: `registry.example.test/acme/net` is locked but no longer required
+    assert_snapshot!(scene.install(["--locked"]), @"
+    code: 11
+    --- stdout
+    --- stderr
+    error: the lock file `.terraform.lock.hcl` does not match the configuration: `registry.example.test/acme/net` is locked but no longer required
 
-hint: run `provender lock`, with `--platform` if several are locked, then commit the lock files
-",
-    );
+    hint: run `provender lock`, with `--platform` if several are locked, then commit the lock files
+    ");
 }
 
 #[test]
@@ -154,20 +144,18 @@ fn lock_file_stays_if_any_provider_fails() {
     let scene = Scene::of([net, dns]);
     scene.root([("acme/net", ""), ("acme/dns", "")]);
     let outcome = scene.install(["-j1"]);
-    shows(
-        &without_digests(&outcome),
-        "code: 10
---- stdout
-installed 1 provider in [TIME], 1 failure
---- stderr
-failed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64`
-installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-error: cannot install `registry.example.test/acme/dns` 1.0.0 for `linux_amd64`
-  caused by: the archive has SHA-256 `[DIGEST]`, expected `[DIGEST]`
+    assert_snapshot!(without_digests(&outcome), @"
+    code: 10
+    --- stdout
+    installed 1 provider in [TIME], 1 failure
+    --- stderr
+    failed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64`
+    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    error: cannot install `registry.example.test/acme/dns` 1.0.0 for `linux_amd64`
+      caused by: the archive has SHA-256 `[DIGEST]`, expected `[DIGEST]`
 
-hint: a proxy or artifact store may have changed the package; if the error persists, report it to the operator of the source
-",
-    );
+    hint: a proxy or artifact store may have changed the package; if the error persists, report it to the operator of the source
+    ");
     assert_eq!(scene.lock_file(), None);
     let files = scene.names(".terraform/providers");
     assert!(!files.iter().any(|name| name.contains("provider-dns")), "{files:?}");
@@ -179,15 +167,13 @@ fn unreadable_lock_file_is_told_with_its_line() {
     scene.root([("acme/net", "")]);
     scene.cx.write(".terraform.lock.hcl", "provider \"x\" {\n");
     let outcome = scene.install([]);
-    shows(
-        &outcome,
-        "code: 1
---- stdout
---- stderr
-error: cannot use the lock file `[TEMP]/place/.terraform.lock.hcl`
-  caused by: line 1, column 14: syntax error: this bracket is not closed
-",
-    );
+    assert_snapshot!(outcome, @"
+    code: 1
+    --- stdout
+    --- stderr
+    error: cannot use the lock file `[TEMP]/place/.terraform.lock.hcl`
+      caused by: line 1, column 14: syntax error: this bracket is not closed
+    ");
     assert_eq!(scene.registry.request_lines(), [""; 0]);
 }
 

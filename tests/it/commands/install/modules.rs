@@ -2,7 +2,9 @@
 
 use std::process::Command;
 
-use crate::commands::scene::{HOST, Scene, module, shows};
+use insta::assert_snapshot;
+
+use crate::commands::scene::{HOST, Scene, module};
 use crate::support::archive::{Member, zip};
 use crate::support::{ProviderSpec, Reply};
 
@@ -44,28 +46,24 @@ pub(crate) fn far() -> String {
 fn modules_are_placed_and_their_providers_installed() {
     let scene = scene();
     scene.cx.write("main.tf", far());
-    shows(
-        &scene.install(["-j1"]),
-        "code: 0
---- stdout
-installed 1 provider and 1 module in [TIME]
---- stderr
-installed module `far` from `registry.example.test/acme/far/any` 1.0.0
-installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(scene.install(["-j1"]), @"
+    code: 0
+    --- stdout
+    installed 1 provider and 1 module in [TIME]
+    --- stderr
+    installed module `far` from `registry.example.test/acme/far/any` 1.0.0
+    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     let expected = "{\"Modules\":[{\"Key\":\"\",\"Source\":\"\",\"Dir\":\".\"},{\"Key\":\"far\",\"Source\":\"registry.example.test/acme/far/any\",\"Version\":\"1.0.0\",\"Dir\":\".terraform/modules/far\"}]}";
     assert_eq!(scene.cx.read(MANIFEST), expected);
     assert!(scene.lock_file().unwrap().contains("acme/net"));
     scene.registry.clear_requests();
-    shows(
-        &scene.install(["--offline"]),
-        "code: 0
---- stdout
-kept 1 provider and 1 module in [TIME]
---- stderr
-",
-    );
+    assert_snapshot!(scene.install(["--offline"]), @"
+    code: 0
+    --- stdout
+    kept 1 provider and 1 module in [TIME]
+    --- stderr
+    ");
     let json = scene.install(["--json", "--upgrade"]).expect_code(0).json();
     let modules = json["packages"].as_array().unwrap().iter();
     let of_far = modules.filter(|it| it["kind"] == "module").collect::<Vec<_>>();
@@ -80,22 +78,20 @@ fn one_module_that_cannot_be_had_stops_nothing_else() {
     let git = "git::https://localhost:1/x.git?ref=--upload-pack=evil";
     let calls = far() + &call("mercurial", "hg::https://hg.example.test/x") + &call("option", git);
     scene.cx.write("main.tf", calls);
-    shows(
-        &scene.install(["-j1"]),
-        "code: 1
---- stdout
-installed 1 provider and 1 module in [TIME], 2 failures
---- stderr
-installed module `far` from `registry.example.test/acme/far/any` 1.0.0
-installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-error: cannot install module `mercurial` ([TEMP]/place/main.tf:4)
-  caused by: `hg` sources are not supported yet
+    assert_snapshot!(scene.install(["-j1"]), @"
+    code: 1
+    --- stdout
+    installed 1 provider and 1 module in [TIME], 2 failures
+    --- stderr
+    installed module `far` from `registry.example.test/acme/far/any` 1.0.0
+    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    error: cannot install module `mercurial` ([TEMP]/place/main.tf:4)
+      caused by: `hg` sources are not supported yet
 
-hint: convert the repository to git, or install this module with `terraform` or `tofu`
-error: cannot install module `option` ([TEMP]/place/main.tf:7)
-  caused by: refused the git source: its ref starts with `-`
-",
-    );
+    hint: convert the repository to git, or install this module with `terraform` or `tofu`
+    error: cannot install module `option` ([TEMP]/place/main.tf:7)
+      caused by: refused the git source: its ref starts with `-`
+    ");
     assert!(scene.lock_file().unwrap().contains("acme/net"));
     assert!(!scene.cx.read(MANIFEST).contains("mercurial"));
 }
@@ -104,27 +100,23 @@ error: cannot install module `option` ([TEMP]/place/main.tf:7)
 fn either_kind_can_be_installed_alone() {
     let scene = scene();
     scene.cx.write("main.tf", far() + &module([("acme/dns", "")]));
-    shows(
-        &scene.install(["--providers-only"]),
-        "code: 0
---- stdout
-installed 1 provider in [TIME]
---- stderr
-warning: module `far` from `registry.example.test/acme/far/any` is not installed, so providers that only it requires are left out ([TEMP]/place/main.tf:1)
-installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(scene.install(["--providers-only"]), @"
+    code: 0
+    --- stdout
+    installed 1 provider in [TIME]
+    --- stderr
+    warning: module `far` from `registry.example.test/acme/far/any` is not installed, so providers that only it requires are left out ([TEMP]/place/main.tf:1)
+    installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     assert!(!scene.cx.work().join(MANIFEST).exists());
     let lock = scene.lock_file();
-    shows(
-        &scene.install(["--modules-only"]),
-        "code: 0
---- stdout
-installed 1 module in [TIME]
---- stderr
-installed module `far` from `registry.example.test/acme/far/any` 1.0.0
-",
-    );
+    assert_snapshot!(scene.install(["--modules-only"]), @"
+    code: 0
+    --- stdout
+    installed 1 module in [TIME]
+    --- stderr
+    installed module `far` from `registry.example.test/acme/far/any` 1.0.0
+    ");
     assert_eq!(scene.lock_file(), lock);
     scene.install(["--providers-only"]).expect_code(0);
     assert!(scene.lock_file().unwrap().contains("acme/net"));
@@ -217,34 +209,30 @@ fn a_broken_record_is_an_error_with_advice() {
     scene.cx.write("main.tf", far());
     let record = r#"{"Key":"a","Dir":"a"}"#;
     scene.cx.write(MANIFEST, format!(r#"{{"Modules":[{record},{record}]}}"#));
-    shows(
-        &scene.install([]),
-        "code: 1
---- stdout
---- stderr
-error: cannot parse the module manifest `[TEMP]/place/.terraform/modules/modules.json`
-  caused by: module `a` is listed twice
+    assert_snapshot!(scene.install([]), @"
+    code: 1
+    --- stdout
+    --- stderr
+    error: cannot parse the module manifest `[TEMP]/place/.terraform/modules/modules.json`
+      caused by: module `a` is listed twice
 
-hint: delete the file; it is recreated from the configuration
-",
-    );
+    hint: delete the file; it is recreated from the configuration
+    ");
 }
 
 #[test]
 fn versions_of_modules_are_listed_with_the_newest_first() {
     let scene = scene();
     let far = format!("{HOST}/acme/far/any");
-    shows(
-        &scene.run(["versions", &far]),
-        "code: 0
---- stdout
-version
-2.0.0-rc1
-1.0.0
-0.9.0
---- stderr
-",
-    );
+    assert_snapshot!(scene.run(["versions", &far]), @"
+    code: 0
+    --- stdout
+    version
+    2.0.0-rc1
+    1.0.0
+    0.9.0
+    --- stderr
+    ");
     let json = scene.run(["versions", "--json", &format!("{far}@~>0")]).expect_code(0).json();
     assert_eq!(json["versions"][0]["version"], "1.0.0");
     scene.run(["versions", &format!("{far}@>=3")]).expect_code(12);

@@ -1,8 +1,9 @@
 //! Configurations that are easily misread: which modules are installed for them.
 
+use insta::assert_snapshot;
 use serde_json::Value;
 
-use crate::commands::scene::{Scene, module, shows};
+use crate::commands::scene::{Scene, module};
 
 /// The keys in the record of modules.
 fn installed(scene: &Scene) -> Vec<String> {
@@ -56,16 +57,14 @@ fn blocks_of_newer_releases_are_noted() {
     let scene = Scene::usual();
     scene.cx.write("main.tf", "output \"a\" {}\n\nsymbols \"a\" {}\n");
     scene.cx.write("a.tf.json", "{\"//\": \"x\", \"symbols\": {}}");
-    shows(
-        &scene.install(["-v", "--modules-only"]),
-        "code: 0
---- stdout
-nothing to do
---- stderr
-[TEMP]/place/a.tf.json:1:24: skipped a block of an unknown type
-[TEMP]/place/main.tf:3:1: skipped a block of an unknown type
-",
-    );
+    assert_snapshot!(scene.install(["-v", "--modules-only"]), @"
+    code: 0
+    --- stdout
+    nothing to do
+    --- stderr
+    [TEMP]/place/a.tf.json:1:24: skipped a block of an unknown type
+    [TEMP]/place/main.tf:3:1: skipped a block of an unknown type
+    ");
 }
 
 #[test]
@@ -87,13 +86,11 @@ fn tests_may_call_examples_of_the_module() {
 fn a_syntax_error_is_shown_with_its_place() {
     let scene = Scene::usual();
     scene.cx.write("main.tf", "module \"a\" {\n  source = \"./a\" +\n}\n");
-    shows(
-        &scene.install([]),
-        "code: 1
---- stdout
---- stderr
-error: the configuration in `[TEMP]/place` is invalid
-  [TEMP]/place/main.tf:2:19: syntax error: expected a value
-",
-    );
+    assert_snapshot!(scene.install([]), @"
+    code: 1
+    --- stdout
+    --- stderr
+    error: the configuration in `[TEMP]/place` is invalid
+      [TEMP]/place/main.tf:2:19: syntax error: expected a value
+    ");
 }

@@ -1,6 +1,8 @@
 //! Provider archives with correct checksums and signatures, but unusual or invalid content.
 
-use crate::commands::scene::{LINUX, Scene, shows, without_random_names};
+use insta::assert_snapshot;
+
+use crate::commands::scene::{LINUX, Scene, without_random_names};
 use crate::support::archive::{Member, release, zip};
 use crate::support::{Outcome, ProviderSpec, tree};
 
@@ -37,55 +39,49 @@ pub(crate) fn refused_everywhere(archive: Vec<u8>) -> Outcome {
 #[test]
 fn bytes_that_are_no_archive() {
     let outcome = refused_everywhere(b"this is no zip".to_vec());
-    shows(
-        &without_random_names(&outcome),
-        "code: 10
---- stdout
-1 failure
---- stderr
-failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-  caused by: the archive is not a valid zip file
-  caused by: Missing end of central directory
+    assert_snapshot!(without_random_names(&outcome), @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+    error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: the archive is not a valid zip file
+      caused by: Missing end of central directory
 
-hint: do not use this package: it was published broken or damaged in storage; report it to its source
-",
-    );
+    hint: do not use this package: it was published broken or damaged in storage; report it to its source
+    ");
 }
 
 #[test]
 fn archive_without_files() {
-    shows(
-        &refused_everywhere(zip(&[]).to_vec()),
-        "code: 10
---- stdout
-1 failure
---- stderr
-failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-  caused by: the archive is empty
+    assert_snapshot!(refused_everywhere(zip(&[]).to_vec()), @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+    error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: the archive is empty
 
-hint: do not use this package: it was published broken or damaged in storage; report it to its source
-",
-    );
+    hint: do not use this package: it was published broken or damaged in storage; report it to its source
+    ");
 }
 
 #[test]
 fn archive_without_the_executable() {
     let archive = zip(&[member("README.md", 0o644, b"x")]).to_vec();
-    shows(
-        &refused_everywhere(archive),
-        "code: 10
---- stdout
-1 failure
---- stderr
-failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-  caused by: the archive has no executable named `terraform-provider-net`
+    assert_snapshot!(refused_everywhere(archive), @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+    error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: the archive has no executable named `terraform-provider-net`
 
-hint: do not use this package: it was published broken or damaged in storage; report it to its source
-",
-    );
+    hint: do not use this package: it was published broken or damaged in storage; report it to its source
+    ");
 }
 
 #[cfg(target_os = "linux")]

@@ -3,9 +3,10 @@
 use std::fs;
 use std::path::PathBuf;
 
+use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::scene::{HOST, LINUX, Scene, lock_header, module, shows, without_digests};
+use crate::commands::scene::{HOST, LINUX, Scene, lock_header, module, without_digests};
 use crate::support::registry::paths;
 use crate::support::{Outcome, ProviderSpec, tree};
 
@@ -51,16 +52,14 @@ fn net_in(scene: &Scene, dir: &str) -> PathBuf {
 #[test]
 fn every_root_module_gets_its_packages_and_its_lock_file() {
     let scene = two_roots();
-    shows(
-        &recursive(&scene, ["-j1"]),
-        "code: 0
---- stdout
-installed 2 providers into `a`, `b/c` in [TIME]
---- stderr
-installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(recursive(&scene, ["-j1"]), @"
+    code: 0
+    --- stdout
+    installed 2 providers into `a`, `b/c` in [TIME]
+    --- stderr
+    installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     let header = lock_header("terraform");
     let expected = header.clone() + &scene.lock_block("acme/net", "1.1.0", "~> 1.0");
     assert_eq!(lock_file_in(&scene, "a"), Some(expected));
@@ -148,14 +147,12 @@ fn second_run_keeps_everything_and_asks_for_nothing() {
     let scene = two_roots();
     recursive(&scene, []).expect_code(0);
     scene.registry.clear_requests();
-    shows(
-        &recursive(&scene, []),
-        "code: 0
---- stdout
-kept 2 providers in `a`, `b/c` in [TIME]
---- stderr
-",
-    );
+    assert_snapshot!(recursive(&scene, []), @"
+    code: 0
+    --- stdout
+    kept 2 providers in `a`, `b/c` in [TIME]
+    --- stderr
+    ");
     assert_eq!(scene.registry.request_lines(), [""; 0]);
 }
 
@@ -165,16 +162,14 @@ fn what_is_missing_in_one_comes_from_the_cache() {
     recursive(&scene, []).expect_code(0);
     scene.uninstall_in("b/c");
     scene.registry.clear_requests();
-    shows(
-        &recursive(&scene, ["--offline", "-j1"]),
-        "code: 0
---- stdout
-installed 2 providers into `b/c` in [TIME], kept 1 provider
---- stderr
-installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(recursive(&scene, ["--offline", "-j1"]), @"
+    code: 0
+    --- stdout
+    installed 2 providers into `b/c` in [TIME], kept 1 provider
+    --- stderr
+    installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     assert_eq!(scene.registry.request_lines(), [""; 0]);
 }
 
@@ -184,28 +179,26 @@ fn failing_root_module_does_not_stop_the_others() {
     scene.root_in("b/c", [("acme/net", "1.1.0"), ("acme/none", "")]);
     scene.cx.write("d/main.tf", "x {");
     scene.root_in("e", [("acme/net", ">= 9.0.0")]);
-    shows(
-        &recursive(&scene, []),
-        "code: 12
---- stdout
-installed 1 provider into `a` in [TIME], 3 failures
---- stderr
-installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-error: cannot install the root module `b/c`
-  caused by: cannot use the provider that is required in `[TEMP]/place/b/c/main.tf:7`
-  caused by: cannot find the versions of `registry.example.test/acme/none`
-  caused by: the registry of `registry.example.test` has no provider `registry.example.test/acme/none` (404 from `https://localhost:[PORT]/v1/providers/acme/none/versions`)
+    assert_snapshot!(recursive(&scene, []), @"
+    code: 12
+    --- stdout
+    installed 1 provider into `a` in [TIME], 3 failures
+    --- stderr
+    installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    error: cannot install the root module `b/c`
+      caused by: cannot use the provider that is required in `[TEMP]/place/b/c/main.tf:7`
+      caused by: cannot find the versions of `registry.example.test/acme/none`
+      caused by: the registry of `registry.example.test` has no provider `registry.example.test/acme/none` (404 from `https://localhost:[PORT]/v1/providers/acme/none/versions`)
 
-hint: check the address; a private registry may hide `registry.example.test/acme/none` from requests without a token
-error: cannot install the root module `d`
-  caused by: the configuration in `[TEMP]/place/d` is invalid
-  [TEMP]/place/d/main.tf:1:3: syntax error: this bracket is not closed
-error: cannot install the root module `e`
-  caused by: no version of `registry.example.test/acme/net` matches `>= 9.0.0`
+    hint: check the address; a private registry may hide `registry.example.test/acme/none` from requests without a token
+    error: cannot install the root module `d`
+      caused by: the configuration in `[TEMP]/place/d` is invalid
+      [TEMP]/place/d/main.tf:1:3: syntax error: this bracket is not closed
+    error: cannot install the root module `e`
+      caused by: no version of `registry.example.test/acme/net` matches `>= 9.0.0`
 
-hint: the newest version is 2.0.0; run `provender versions registry.example.test/acme/net` to list all versions
-",
-    );
+    hint: the newest version is 2.0.0; run `provender versions registry.example.test/acme/net` to list all versions
+    ");
     assert!(lock_file_in(&scene, "a").is_some());
     assert_eq!(lock_file_in(&scene, "b/c"), None);
     assert!(!net_in(&scene, "b/c").exists(), "all packages or none");
@@ -236,7 +229,7 @@ failed `registry.example.test/acme/net` 1.1.0 for `linux_amd64`
 error: cannot install the root modules `a`, `b`
 {reason}"
         );
-        shows(&without_digests(&outcome), &expected);
+        assert_eq!(without_digests(&outcome).to_string(), expected);
         assert_eq!(scene.downloads("acme/net", "1.1.0"), 1);
         assert_eq!(lock_file_in(&scene, "a"), None);
         assert!(lock_file_in(&scene, "c").is_some());
@@ -279,19 +272,17 @@ fn locked_holds_for_each_root_module() {
     scene.install_in("a", []).expect_code(0);
     scene.uninstall_in("a");
     let outcome = recursive(&scene, ["--locked"]);
-    shows(
-        &outcome,
-        "code: 11
---- stdout
-installed 1 provider into `a` in [TIME], 1 failure
---- stderr
-installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-error: cannot install the root module `b/c`
-  caused by: the lock file `.terraform.lock.hcl` does not match the configuration: `registry.example.test/acme/dns` is not locked; `registry.example.test/acme/net` is not locked
+    assert_snapshot!(outcome, @"
+    code: 11
+    --- stdout
+    installed 1 provider into `a` in [TIME], 1 failure
+    --- stderr
+    installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    error: cannot install the root module `b/c`
+      caused by: the lock file `.terraform.lock.hcl` does not match the configuration: `registry.example.test/acme/dns` is not locked; `registry.example.test/acme/net` is not locked
 
-hint: run `provender lock -C b/c`, with `--platform` if several are locked, then commit the lock files
-",
-    );
+    hint: run `provender lock -C b/c`, with `--platform` if several are locked, then commit the lock files
+    ");
     assert_eq!(lock_file_in(&scene, "b/c"), None);
 }
 
@@ -408,16 +399,14 @@ fn json_tells_the_root_module_of_each_package() {
 fn tree_without_root_modules_is_told() {
     let scene = Scene::usual();
     scene.cx.write("notes/readme.md", "");
-    shows(
-        &recursive(&scene, []),
-        "code: 1
---- stdout
---- stderr
-error: there is no root module in or below `[TEMP]/place`
+    assert_snapshot!(recursive(&scene, []), @"
+    code: 1
+    --- stdout
+    --- stderr
+    error: there is no root module in or below `[TEMP]/place`
 
-hint: choose a directory that contains `*.tf` files or a lock file, at any depth, with `--chdir DIR`
-",
-    );
+    hint: choose a directory that contains `*.tf` files or a lock file, at any depth, with `--chdir DIR`
+    ");
 }
 
 #[cfg(unix)]
@@ -434,16 +423,14 @@ fn unreadable_directory_is_told_and_the_rest_installed() {
     if is_open {
         return; // Nothing is closed to this user.
     }
-    shows(
-        &outcome,
-        "code: 0
---- stdout
-installed 1 provider into `a` in [TIME]
---- stderr
-warning: skipping root modules: cannot read the directory `[TEMP]/place/b/c`: Permission denied (os error 13)
-installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(outcome, @"
+    code: 0
+    --- stdout
+    installed 1 provider into `a` in [TIME]
+    --- stderr
+    warning: skipping root modules: cannot read the directory `[TEMP]/place/b/c`: Permission denied (os error 13)
+    installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
 }
 
 #[test]

@@ -1,8 +1,9 @@
 //! `install` and what counts as required: modules, state, unused entries.
 
+use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::scene::{HOST, Scene, lock_header, module, shows};
+use crate::commands::scene::{HOST, Scene, lock_header, module};
 use crate::support::ProviderSpec;
 
 fn two_providers() -> Scene {
@@ -37,15 +38,13 @@ fn entries_stay_while_a_module_is_not_read() {
     scene.install([]).expect_code(0);
     let call = "module \"far\" {\n  source = \"acme/far/any\"\n}\n";
     scene.cx.write("main.tf", module([("acme/net", "")]) + call);
-    shows(
-        &scene.install(["--providers-only"]),
-        "code: 0
---- stdout
-kept 2 providers in [TIME]
---- stderr
-warning: module `far` from `registry.terraform.io/acme/far/any` is not installed, so providers that only it requires are left out ([TEMP]/place/main.tf:8)
-",
-    );
+    assert_snapshot!(scene.install(["--providers-only"]), @"
+    code: 0
+    --- stdout
+    kept 2 providers in [TIME]
+    --- stderr
+    warning: module `far` from `registry.terraform.io/acme/far/any` is not installed, so providers that only it requires are left out ([TEMP]/place/main.tf:8)
+    ");
     assert_eq!(locked(&scene), ["acme/dns", "acme/net"]);
 }
 
@@ -56,16 +55,14 @@ fn requirements_of_local_modules_count() {
     scene.cx.write("main.tf", module([("acme/net", ">= 1.0.0")]) + call);
     let inner = module([("acme/net", "< 2.0.0"), ("acme/dns", "")]);
     scene.cx.write("near/main.tf", inner);
-    shows(
-        &scene.install(["-j1"]),
-        "code: 0
---- stdout
-installed 2 providers in [TIME]
---- stderr
-installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(scene.install(["-j1"]), @"
+    code: 0
+    --- stdout
+    installed 2 providers in [TIME]
+    --- stderr
+    installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     let expected = lock_header("terraform")
         + &scene.lock_block("acme/dns", "1.0.0", "")
         + &scene.lock_block("acme/net", "1.0.0", ">= 1.0.0, < 2.0.0");
@@ -154,45 +151,39 @@ fn entries_stay_while_a_backend_keeps_the_state() {
 fn root_module_without_requirements_needs_nothing() {
     let scene = two_providers();
     scene.cx.write("main.tf", "locals {}\n");
-    shows(
-        &scene.install([]),
-        "code: 0
---- stdout
-nothing to do
---- stderr
-",
-    );
+    assert_snapshot!(scene.install([]), @"
+    code: 0
+    --- stdout
+    nothing to do
+    --- stderr
+    ");
     assert_eq!(scene.registry.request_lines(), [""; 0]);
     assert_eq!(scene.lock_file(), None);
 }
 
 #[test]
 fn directory_without_configuration_is_refused() {
-    shows(
-        &two_providers().install([]),
-        "code: 1
---- stdout
---- stderr
-error: `[TEMP]/place` contains no configuration files
+    assert_snapshot!(two_providers().install([]), @"
+    code: 1
+    --- stdout
+    --- stderr
+    error: `[TEMP]/place` contains no configuration files
 
-hint: use `--recursive` for all root modules in `--chdir DIR` and below, or name a single one; `provender install ADDRESS --dir DIR` and `provender mirror ADDRESS` need none
-",
-    );
+    hint: use `--recursive` for all root modules in `--chdir DIR` and below, or name a single one; `provender install ADDRESS --dir DIR` and `provender mirror ADDRESS` need none
+    ");
 }
 
 #[test]
 fn configuration_that_does_not_parse_is_told_with_its_line() {
     let scene = two_providers();
     scene.cx.write("main.tf", "terraform {\n  required_providers {\n");
-    shows(
-        &scene.install([]),
-        "code: 1
---- stdout
---- stderr
-error: the configuration in `[TEMP]/place` is invalid
-  [TEMP]/place/main.tf:2:22: syntax error: this bracket is not closed
-",
-    );
+    assert_snapshot!(scene.install([]), @"
+    code: 1
+    --- stdout
+    --- stderr
+    error: the configuration in `[TEMP]/place` is invalid
+      [TEMP]/place/main.tf:2:22: syntax error: this bracket is not closed
+    ");
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! `install` without addresses, where all goes well.
 
-use crate::commands::scene::{HOST, LINUX, Scene, lock_header, shows};
+use insta::assert_snapshot;
+
+use crate::commands::scene::{HOST, LINUX, Scene, lock_header};
 use crate::support::registry::{Dialect, paths};
 use crate::support::{ProviderSpec, Signing, TestRegistry};
 
@@ -11,15 +13,13 @@ fn fresh_root_module_gets_packages_and_a_lock_file() {
     let scene = Scene::usual();
     scene.root([("acme/net", "~> 1.0")]);
     let outcome = scene.install([]);
-    shows(
-        &outcome,
-        "code: 0
---- stdout
-installed 1 provider in [TIME]
---- stderr
-installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(outcome, @"
+    code: 0
+    --- stdout
+    installed 1 provider in [TIME]
+    --- stderr
+    installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     assert_eq!(
         scene.names(PACKAGE),
         [
@@ -39,14 +39,12 @@ fn second_run_keeps_everything_and_asks_for_nothing() {
     scene.install([]).expect_code(0);
     let lock_file = scene.lock_file();
     scene.registry.clear_requests();
-    shows(
-        &scene.install([]),
-        "code: 0
---- stdout
-kept 1 provider in [TIME]
---- stderr
-",
-    );
+    assert_snapshot!(scene.install([]), @"
+    code: 0
+    --- stdout
+    kept 1 provider in [TIME]
+    --- stderr
+    ");
     assert_eq!(scene.registry.request_lines(), [""; 0]);
     assert_eq!(scene.lock_file(), lock_file);
 }
@@ -58,15 +56,13 @@ fn damaged_installation_is_installed_again() {
     scene.install([]).expect_code(0);
     let license = format!("{PACKAGE}/1.0.0/linux_amd64/LICENSE.txt");
     scene.cx.write(&license, "All rights reserved.\n");
-    shows(
-        &scene.install([]),
-        "code: 0
---- stdout
-installed 1 provider in [TIME]
---- stderr
-installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(scene.install([]), @"
+    code: 0
+    --- stdout
+    installed 1 provider in [TIME]
+    --- stderr
+    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     assert_eq!(scene.cx.read(&license), "Public domain.\n");
 }
 
@@ -77,14 +73,12 @@ fn locked_version_wins_over_newer_ones() {
     scene.install([]).expect_code(0);
     scene.root([("acme/net", ">= 1.0.0")]);
     let lock_file = scene.lock_file();
-    shows(
-        &scene.install([]),
-        "code: 0
---- stdout
-kept 1 provider in [TIME]
---- stderr
-",
-    );
+    assert_snapshot!(scene.install([]), @"
+    code: 0
+    --- stdout
+    kept 1 provider in [TIME]
+    --- stderr
+    ");
     assert_eq!(scene.lock_file(), lock_file);
     assert_eq!(scene.registry.requests_for(&paths::versions("acme/net")).len(), 1);
 }
@@ -95,15 +89,13 @@ fn upgrade_takes_the_newest_that_the_constraints_allow() {
     scene.root([("acme/net", "1.0.0")]);
     scene.install([]).expect_code(0);
     scene.root([("acme/net", "~> 1.0")]);
-    shows(
-        &scene.install(["--upgrade"]),
-        "code: 0
---- stdout
-installed 1 provider in [TIME]
---- stderr
-installed `registry.example.test/acme/net` 1.0.0 -> 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(scene.install(["--upgrade"]), @"
+    code: 0
+    --- stdout
+    installed 1 provider in [TIME]
+    --- stderr
+    installed `registry.example.test/acme/net` 1.0.0 -> 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     let expected = lock_header("terraform") + &scene.lock_block("acme/net", "1.1.0", "~> 1.0");
     assert_eq!(scene.lock_file(), Some(expected));
 }
@@ -150,15 +142,13 @@ fn platform_of_another_machine_is_installed_and_locked() {
     let scene = Scene::usual();
     scene.root([("acme/net", "1.0.0")]);
     let outcome = scene.run(["install", "--platform", "darwin_arm64"]);
-    shows(
-        &outcome,
-        "code: 0
---- stdout
-installed 1 provider in [TIME]
---- stderr
-installed `registry.example.test/acme/net` 1.0.0 for `darwin_arm64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(outcome, @"
+    code: 0
+    --- stdout
+    installed 1 provider in [TIME]
+    --- stderr
+    installed `registry.example.test/acme/net` 1.0.0 for `darwin_arm64` (signed, 1.3 KiB)
+    ");
     let h1 = scene.registry.h1("acme/net", "1.0.0", "darwin_arm64");
     assert!(scene.lock_file().unwrap().contains(&h1));
     // The package for this one is not locked by `h1:`, but its `zh:` is in the signed document.

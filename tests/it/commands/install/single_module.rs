@@ -2,8 +2,10 @@
 
 use std::fs;
 
+use insta::assert_snapshot;
+
 use crate::commands::module_scene::{ModuleScene, Repository, file};
-use crate::commands::scene::{HOST, shows};
+use crate::commands::scene::HOST;
 use crate::support::archive::zip;
 use crate::support::tree::names;
 use crate::support::{Outcome, Reply};
@@ -60,15 +62,13 @@ fn far(rest: &str) -> String {
 #[test]
 fn the_modules_files_go_directly_into_the_directory() {
     let scene = scene();
-    shows(
-        &install(&scene, [&far(""), "--dir", "new/far"]),
-        "code: 0
---- stdout
-installed 1 module
---- stderr
-installed module `registry.example.test/acme/far/any` 2.0.0 into `[TEMP]/place/new/far`
-",
-    );
+    assert_snapshot!(install(&scene, [&far(""), "--dir", "new/far"]), @"
+    code: 0
+    --- stdout
+    installed 1 module
+    --- stderr
+    installed module `registry.example.test/acme/far/any` 2.0.0 into `[TEMP]/place/new/far`
+    ");
     let work = scene.scene.cx.work();
     let new = work.join("new");
     assert_eq!(names(&new), ["far/main.tf", "far/modules/inner/main.tf"]);
@@ -91,16 +91,14 @@ installed module `registry.example.test/acme/far/any` 2.0.0 into `[TEMP]/place/n
 fn a_directory_with_anything_in_it_stays_as_it_is() {
     let scene = scene();
     scene.scene.cx.write("full/theirs", "");
-    shows(
-        &install(&scene, [&far(""), "--dir", "full"]),
-        "code: 1
---- stdout
---- stderr
-error: `[TEMP]/place/full` exists and is not an empty directory
+    assert_snapshot!(install(&scene, [&far(""), "--dir", "full"]), @"
+    code: 1
+    --- stdout
+    --- stderr
+    error: `[TEMP]/place/full` exists and is not an empty directory
 
-hint: choose another directory with `--dir DIR`, or empty this one
-",
-    );
+    hint: choose another directory with `--dir DIR`, or empty this one
+    ");
     assert_eq!(names(&scene.scene.cx.work()), ["full/theirs"]);
     assert_eq!(scene.requests(), [""; 0]);
 }
@@ -110,17 +108,15 @@ fn a_web_server_without_the_header_for_modules_is_reported() {
     let scene = scene();
     let body = Reply::body("{\"location\":\"./module.zip\"}");
     scene.server.route("/m/acme/far/any/2.0.0/download", body);
-    shows(
-        &install(&scene, [&far(""), "--dir", "new"]),
-        "code: 13
---- stdout
---- stderr
-error: cannot install module `registry.example.test/acme/far/any`
-  caused by: the response from `http://localhost:[PORT]/m/acme/far/any/2.0.0/download` has no `X-Terraform-Get` header with the location of module `registry.example.test/acme/far/any` 2.0.0
+    assert_snapshot!(install(&scene, [&far(""), "--dir", "new"]), @"
+    code: 13
+    --- stdout
+    --- stderr
+    error: cannot install module `registry.example.test/acme/far/any`
+      caused by: the response from `http://localhost:[PORT]/m/acme/far/any/2.0.0/download` has no `X-Terraform-Get` header with the location of module `registry.example.test/acme/far/any` 2.0.0
 
-hint: if this server has a mirror, configure it to send `X-Terraform-Get: ./module.zip` with every file named `download`, as `client/nginx.conf` in the mirror does
-",
-    );
+    hint: if this server has a mirror, configure it to send `X-Terraform-Get: ./module.zip` with every file named `download`, as `client/nginx.conf` in the mirror does
+    ");
     install(&scene, ["--tool", "tofu", &far(""), "--dir", "new"]).expect_code(0);
     let page = format!("module \"page\" {{\n  source = \"{}\"\n}}\n", scene.server.url("/page"));
     scene.scene.cx.write("main.tf", page);
@@ -141,16 +137,14 @@ fn what_cannot_be_had_leaves_no_directory() {
 #[test]
 fn a_module_is_installed_alone_into_a_directory_and_for_no_platform() {
     let scene = scene();
-    shows(
-        &install(&scene, [&far("@1.0.0")]),
-        "code: 2
---- stdout
---- stderr
-error: `install registry.example.test/acme/far/any@1.0.0` needs a target directory
+    assert_snapshot!(install(&scene, [&far("@1.0.0")]), @"
+    code: 2
+    --- stdout
+    --- stderr
+    error: `install registry.example.test/acme/far/any@1.0.0` needs a target directory
 
-hint: add `--dir DIR`; without an address, `provender install` installs what the root module needs
-",
-    );
+    hint: add `--dir DIR`; without an address, `provender install` installs what the root module needs
+    ");
     for other in [&far("//modules/inner"), "acme/net"] {
         let outcome = install(&scene, [&far(""), other, "--dir", "new"]).expect_code(2);
         let expected = "is a module, and modules are installed one at a time";

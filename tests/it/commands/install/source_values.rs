@@ -1,7 +1,9 @@
 //! Sources of modules that depend on values: where values come from, and what happens without one.
 
+use insta::assert_snapshot;
+
 use super::modules::{MANIFEST, call, far, scene};
-use crate::commands::scene::{Scene, shows};
+use crate::commands::scene::Scene;
 
 /// Two local modules, and a call that takes the one that a variable names.
 fn chooser(declaration: &str, source: &str) -> Scene {
@@ -68,19 +70,17 @@ fn a_source_without_a_value_stops_nothing_else() {
     let lock = scene.cx.read(".terraform.lock.hcl");
     // Now only the module that is not known may require the provider.
     scene.cx.write("main.tf", &locked);
-    shows(
-        &scene.install([]),
-        "code: 12
---- stdout
-kept 1 provider in [TIME], 1 failure
---- stderr
-error: cannot use module `m` ([TEMP]/place/main.tf:5)
-  caused by: its source or version cannot be computed
-  caused by: the variable `v` has no value
+    assert_snapshot!(scene.install([]), @"
+    code: 12
+    --- stdout
+    kept 1 provider in [TIME], 1 failure
+    --- stderr
+    error: cannot use module `m` ([TEMP]/place/main.tf:5)
+      caused by: its source or version cannot be computed
+      caused by: the variable `v` has no value
 
-hint: set it with `--var v=VALUE`, with `--var-file FILE` or in `terraform.tfvars`
-",
-    );
+    hint: set it with `--var v=VALUE`, with `--var-file FILE` or in `terraform.tfvars`
+    ");
     assert_eq!(scene.cx.read(".terraform.lock.hcl"), lock);
     scene.cx.write("main.tf", locked + &far());
     let outcome = scene.install([]).expect_code(12);

@@ -3,10 +3,12 @@
 use std::fs;
 use std::path::PathBuf;
 
+use insta::assert_snapshot;
+
 use super::modules::{LOCK, change_archive, lock, locked, module_lock};
 use crate::commands::install::modules::{call, far, file, scene};
 use crate::commands::module_scene::ModuleScene;
-use crate::commands::scene::{HOST, Scene, module, shows};
+use crate::commands::scene::{HOST, Scene, module};
 use crate::support::Outcome;
 use crate::support::archive::zip;
 
@@ -210,28 +212,24 @@ fn what_is_no_longer_called_is_taken_out_and_told() {
     scene.cx.write("main.tf", far());
     lock(&scene, &["--modules-only"]).expect_code(0);
     scene.cx.write("main.tf", "locals {}\n");
-    shows(
-        &lock(&scene, &["--modules-only", "--check"]),
-        "code: 11
---- stdout
-would remove 1 module, 1 failure
---- stderr
-would remove module `far` from `registry.example.test/acme/far/any` 1.0.0, which is no longer called
-error: the module lock `.provender.lock.hcl` would change: module `far` is locked but no longer called
+    assert_snapshot!(lock(&scene, &["--modules-only", "--check"]), @"
+    code: 11
+    --- stdout
+    would remove 1 module, 1 failure
+    --- stderr
+    would remove module `far` from `registry.example.test/acme/far/any` 1.0.0, which is no longer called
+    error: the module lock `.provender.lock.hcl` would change: module `far` is locked but no longer called
 
-hint: run `provender lock` with the same arguments but without `--check`, then commit the file
-",
-    );
-    shows(
-        &lock(&scene, &["--modules-only"]),
-        "code: 0
---- stdout
-removed 1 module
-wrote `.provender.lock.hcl`
---- stderr
-removed module `far` from `registry.example.test/acme/far/any` 1.0.0, which is no longer called
-",
-    );
+    hint: run `provender lock` with the same arguments but without `--check`, then commit the file
+    ");
+    assert_snapshot!(lock(&scene, &["--modules-only"]), @"
+    code: 0
+    --- stdout
+    removed 1 module
+    wrote `.provender.lock.hcl`
+    --- stderr
+    removed module `far` from `registry.example.test/acme/far/any` 1.0.0, which is no longer called
+    ");
     let outcome = lock(&scene, &["--modules-only"]).expect_code(0);
     assert_eq!(outcome.stdout, "nothing to do\n");
 }

@@ -4,8 +4,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use insta::assert_snapshot;
+
 use crate::commands::install::modules::{call, far, file, scene};
-use crate::commands::scene::{HOST, LINUX, Scene, module, shows};
+use crate::commands::scene::{HOST, LINUX, Scene, module};
 use crate::support::archive::{Member, zip};
 use crate::support::{Outcome, Reply, tree};
 
@@ -197,20 +199,18 @@ fn lock_records_all_calls_and_the_providers_of_all_modules() {
     let scene = scene();
     scene.cx.write("near/main.tf", far());
     scene.cx.write("main.tf", far() + &call("near", "./near") + &module([("acme/dns", "")]));
-    shows(
-        &lock(&scene, &["-j1"]),
-        "code: 0
---- stdout
-locked 2 packages (2.7 KiB) and 2 modules
-wrote `.terraform.lock.hcl`
-wrote `.provender.lock.hcl`
---- stderr
-locked module `far` from `registry.example.test/acme/far/any` 1.0.0
-locked module `near.far` from `registry.example.test/acme/far/any` 1.0.0
-locked `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-locked `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(lock(&scene, &["-j1"]), @"
+    code: 0
+    --- stdout
+    locked 2 packages (2.7 KiB) and 2 modules
+    wrote `.terraform.lock.hcl`
+    wrote `.provender.lock.hcl`
+    --- stderr
+    locked module `far` from `registry.example.test/acme/far/any` 1.0.0
+    locked module `near.far` from `registry.example.test/acme/far/any` 1.0.0
+    locked `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    locked `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     assert_eq!(fetches(&scene), 1);
     let (archive, hash) = (locked(&scene, "archive"), locked(&scene, "hash"));
     let block = |key: &str| {
@@ -260,18 +260,16 @@ fn what_is_locked_and_installed_is_not_asked_for_again() {
 fn check_writes_nothing_and_tells_what_would_change() {
     let scene = scene();
     scene.cx.write("main.tf", far());
-    shows(
-        &lock(&scene, &["--check", "--modules-only"]),
-        "code: 11
---- stdout
-would lock 1 module, 1 failure
---- stderr
-would lock module `far` from `registry.example.test/acme/far/any` 1.0.0
-error: the module lock `.provender.lock.hcl` would change: module `far` from `registry.example.test/acme/far/any` 1.0.0 is not locked
+    assert_snapshot!(lock(&scene, &["--check", "--modules-only"]), @"
+    code: 11
+    --- stdout
+    would lock 1 module, 1 failure
+    --- stderr
+    would lock module `far` from `registry.example.test/acme/far/any` 1.0.0
+    error: the module lock `.provender.lock.hcl` would change: module `far` from `registry.example.test/acme/far/any` 1.0.0 is not locked
 
-hint: run `provender lock` with the same arguments but without `--check`, then commit the file
-",
-    );
+    hint: run `provender lock` with the same arguments but without `--check`, then commit the file
+    ");
     assert_eq!(module_lock(&scene), None);
     lock(&scene, &["--modules-only"]).expect_code(0);
     assert_eq!(scene.lock_file(), None);
@@ -457,17 +455,15 @@ fn a_module_lock_that_cannot_be_understood_is_told_by_line_and_column() {
     let scene = scene();
     scene.cx.write("main.tf", far());
     scene.cx.write(LOCK, "module \"far\" {\n  signed_by = 1\n}\n");
-    shows(
-        &scene.install([]),
-        "code: 1
---- stdout
---- stderr
-error: cannot use the module lock `[TEMP]/place/.provender.lock.hcl`
-  caused by: line 2, column 3: unknown argument `signed_by`
+    assert_snapshot!(scene.install([]), @"
+    code: 1
+    --- stdout
+    --- stderr
+    error: cannot use the module lock `[TEMP]/place/.provender.lock.hcl`
+      caused by: line 2, column 3: unknown argument `signed_by`
 
-hint: if the file was written by a newer version of `provender`, use that version
-",
-    );
+    hint: if the file was written by a newer version of `provender`, use that version
+    ");
     lock(&scene, &[]).expect_code(1);
 }
 

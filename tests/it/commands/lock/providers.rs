@@ -2,9 +2,10 @@
 
 use std::fs;
 
+use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::scene::{HOST, LINUX, Scene, lock_header, shows};
+use crate::commands::scene::{HOST, LINUX, Scene, lock_header};
 use crate::support::registry::paths;
 use crate::support::{Dialect, Fault, Outcome, ProviderSpec, TestRegistry, TestServer};
 
@@ -33,21 +34,24 @@ fn archives(scene: &Scene) -> usize {
 fn hashes_of_all_platforms_are_locked() {
     let scene = Scene::usual();
     scene.root([("acme/net", "~> 1.0")]);
-    shows(
-        &lock(&scene, []),
-        "code: 0
---- stdout
-locked 2 packages (2.7 KiB)
-wrote `.terraform.lock.hcl`
---- stderr
-locked `registry.example.test/acme/net` 1.1.0 for `darwin_arm64` (signed, 1.3 KiB)
-locked `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(lock(&scene, []), @"
+    code: 0
+    --- stdout
+    locked 2 packages (2.7 KiB)
+    wrote `.terraform.lock.hcl`
+    --- stderr
+    locked `registry.example.test/acme/net` 1.1.0 for `darwin_arm64` (signed, 1.3 KiB)
+    locked `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     let expected = lock_header("terraform") + &block(&scene, "acme/net", "1.1.0", "~> 1.0");
     assert_eq!(scene.lock_file(), Some(expected));
     assert!(!scene.cx.work().join(".terraform").exists());
-    shows(&lock(&scene, []), "code: 0\n--- stdout\nkept 2 packages (2.7 KiB)\n--- stderr\n");
+    assert_snapshot!(lock(&scene, []), @"
+    code: 0
+    --- stdout
+    kept 2 packages (2.7 KiB)
+    --- stderr
+    ");
 }
 
 #[test]
@@ -111,20 +115,18 @@ fn a_platform_that_many_root_modules_lack_is_reported_once() {
     scene.root_in("b", [("acme/dns", "")]);
     scene.root_in("c", [("acme/net", ""), ("acme/dns", "")]);
     scene.run(["lock", "--recursive", "--platform", LINUX]).expect_code(0);
-    shows(
-        &lock(&scene, ["--recursive", "--check"]),
-        "code: 11
---- stdout
-would lock 2 packages (2.7 KiB) in 3 root modules, kept 2 packages (2.7 KiB), 1 failure
---- stderr
-would lock `registry.example.test/acme/dns` 2.0.0 for `darwin_arm64` (signed, 1.3 KiB)
-would lock `registry.example.test/acme/net` 1.0.0 for `darwin_arm64` (signed, 1.3 KiB)
-error: cannot lock the root modules `a`, `b`, `c`
-  caused by: the lock file `.terraform.lock.hcl` would change: hashes for `darwin_arm64` are missing
+    assert_snapshot!(lock(&scene, ["--recursive", "--check"]), @"
+    code: 11
+    --- stdout
+    would lock 2 packages (2.7 KiB) in 3 root modules, kept 2 packages (2.7 KiB), 1 failure
+    --- stderr
+    would lock `registry.example.test/acme/dns` 2.0.0 for `darwin_arm64` (signed, 1.3 KiB)
+    would lock `registry.example.test/acme/net` 1.0.0 for `darwin_arm64` (signed, 1.3 KiB)
+    error: cannot lock the root modules `a`, `b`, `c`
+      caused by: the lock file `.terraform.lock.hcl` would change: hashes for `darwin_arm64` are missing
 
-hint: run `provender lock --recursive` with the same arguments but without `--check`, then commit the lock file
-",
-    );
+    hint: run `provender lock --recursive` with the same arguments but without `--check`, then commit the lock file
+    ");
 }
 
 #[test]

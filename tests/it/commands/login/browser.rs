@@ -3,10 +3,10 @@
 use std::fs;
 use std::net::TcpListener;
 
+use insta::assert_snapshot;
 use serde_json::json;
 
 use crate::commands::login_scene::{LoginScene, TOKEN, with_token_answer};
-use crate::commands::scene::shows;
 use crate::support::oauth::{TOKEN_PATH, browse, redirect_of};
 use crate::support::registry::paths;
 use crate::support::{Outcome, Reply};
@@ -32,33 +32,31 @@ fn without_random(scene: &LoginScene, outcome: &Outcome) -> Outcome {
 fn login_and_logout_as_one_block() {
     let scene = LoginScene::new();
     let outcome = scene.log_in();
-    shows(
-        &without_random(&scene, &outcome),
-        "code: 0
---- stdout
-logged in to `localhost:[PORT]`; the token is stored in `[TEMP]/home/.terraform.d/credentials.tfrc.json`
---- stderr
-the token for `localhost:[PORT]` will be stored in `[TEMP]/home/.terraform.d/credentials.tfrc.json`
-log in to `localhost:[PORT]` at this address:
-http://localhost:[PORT]/authz?tenant=a%20b&client_id=provender+tests%2F1&code_challenge=[RANDOM]&code_challenge_method=S256&redirect_uri=http%3A%2F%2Flocalhost%3A[RANDOM]%2Flogin&response_type=code&scope=one+two&state=[RANDOM]
-if the browser is on another machine, first run `ssh -L [RANDOM]:127.0.0.1:[RANDOM] MACHINE` there, or paste the address that the browser ends up at; it starts with `http://localhost:[PORT]/login`
-",
-    );
+    assert_snapshot!(without_random(&scene, &outcome), @"
+    code: 0
+    --- stdout
+    logged in to `localhost:[PORT]`; the token is stored in `[TEMP]/home/.terraform.d/credentials.tfrc.json`
+    --- stderr
+    the token for `localhost:[PORT]` will be stored in `[TEMP]/home/.terraform.d/credentials.tfrc.json`
+    log in to `localhost:[PORT]` at this address:
+    http://localhost:[PORT]/authz?tenant=a%20b&client_id=provender+tests%2F1&code_challenge=[RANDOM]&code_challenge_method=S256&redirect_uri=http%3A%2F%2Flocalhost%3A[RANDOM]%2Flogin&response_type=code&scope=one+two&state=[RANDOM]
+    if the browser is on another machine, first run `ssh -L [RANDOM]:127.0.0.1:[RANDOM] MACHINE` there, or paste the address that the browser ends up at; it starts with `http://localhost:[PORT]/login`
+    ");
     assert_eq!(fs::read_to_string(scene.file()).unwrap(), scene.file_with(TOKEN));
     let host = scene.host();
-    shows(
-        &scene.run(["logout", &host]),
-        "code: 0
---- stdout
-removed the token for `localhost:[PORT]` from `[TEMP]/home/.terraform.d/credentials.tfrc.json`; it remains valid until you revoke it on the host
---- stderr
-",
-    );
+    assert_snapshot!(scene.run(["logout", &host]), @"
+    code: 0
+    --- stdout
+    removed the token for `localhost:[PORT]` from `[TEMP]/home/.terraform.d/credentials.tfrc.json`; it remains valid until you revoke it on the host
+    --- stderr
+    ");
     assert_eq!(fs::read_to_string(scene.file()).unwrap(), "{\n  \"credentials\": {}\n}");
-    shows(
-        &scene.run(["logout", &host]),
-        "code: 0\n--- stdout\nno token for `localhost:[PORT]` was stored\n--- stderr\n",
-    );
+    assert_snapshot!(scene.run(["logout", &host]), @"
+    code: 0
+    --- stdout
+    no token for `localhost:[PORT]` was stored
+    --- stderr
+    ");
 }
 
 #[test]

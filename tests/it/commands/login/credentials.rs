@@ -2,8 +2,10 @@
 
 use std::fs;
 
+use insta::assert_snapshot;
+
 use crate::commands::login_scene::{LoginScene, NET, TOKEN, guarded, shows_no_token};
-use crate::commands::scene::{HOST, shows};
+use crate::commands::scene::HOST;
 use crate::support::Outcome;
 
 fn give(scene: &LoginScene) -> Outcome {
@@ -20,10 +22,12 @@ fn main_config(scene: &LoginScene, text: &str) {
 #[test]
 fn status_tells_which_source_wins_and_no_token() {
     let mut scene = LoginScene::new();
-    shows(
-        &scene.run(["auth", "status"]),
-        "code: 0\n--- stdout\nno credentials are configured\n--- stderr\n",
-    );
+    assert_snapshot!(scene.run(["auth", "status"]), @"
+    code: 0
+    --- stdout
+    no credentials are configured
+    --- stderr
+    ");
     main_config(
         &scene,
         "credentials \"a.example\" {\n  token = \"hunter2\"\n}\ncredentials \"b.example\" {\n}\n",
@@ -31,18 +35,16 @@ fn status_tells_which_source_wins_and_no_token() {
     scene.write_file("{\"credentials\": {\"c.example\": {\"token\": \"hunter2\"}}}");
     scene.cx.env("TF_TOKEN_c_example", "hunter2");
     scene.cx.env("TF_TOKEN_d_example", "");
-    shows(
-        &scene.run(["auth", "status"]),
-        "code: 0
---- stdout
-host       token     source
-a.example  yes       `[TEMP]/home/.terraformrc:1`
-b.example  unusable  `[TEMP]/home/.terraformrc:4`
-c.example  yes       the environment variable `TF_TOKEN_c_example`
-d.example  unusable  the environment variable `TF_TOKEN_d_example`
---- stderr
-",
-    );
+    assert_snapshot!(scene.run(["auth", "status"]), @"
+    code: 0
+    --- stdout
+    host       token     source
+    a.example  yes       `[TEMP]/home/.terraformrc:1`
+    b.example  unusable  `[TEMP]/home/.terraformrc:4`
+    c.example  yes       the environment variable `TF_TOKEN_c_example`
+    d.example  unusable  the environment variable `TF_TOKEN_d_example`
+    --- stderr
+    ");
     let outcome = scene.run(["auth", "status", "--json", "a.example", "x.example"]).expect_code(0);
     let document = outcome.json();
     assert_eq!(document["credentials"][0]["source"], "file");
@@ -148,18 +150,16 @@ fn stored_token_that_the_tools_do_not_read_is_reported() {
 
 #[test]
 fn without_a_token_the_hint_names_the_variable() {
-    shows(
-        &guarded().mirror([NET]),
-        r#"code: 4
---- stdout
-1 failure
---- stderr
-error: cannot find the versions of `registry.example.test/acme/net`
-  caused by: host `registry.example.test` requires credentials (401 from `https://localhost:[PORT]/v1/providers/acme/net/versions`), but none are configured
+    assert_snapshot!(guarded().mirror([NET]), @r#"
+    code: 4
+    --- stdout
+    1 failure
+    --- stderr
+    error: cannot find the versions of `registry.example.test/acme/net`
+      caused by: host `registry.example.test` requires credentials (401 from `https://localhost:[PORT]/v1/providers/acme/net/versions`), but none are configured
 
-hint: log in with `provender login registry.example.test`, or set a token for it in `TF_TOKEN_registry_example_test` or in a `credentials "registry.example.test"` block of the CLI configuration
-"#,
-    );
+    hint: log in with `provender login registry.example.test`, or set a token for it in `TF_TOKEN_registry_example_test` or in a `credentials "registry.example.test"` block of the CLI configuration
+    "#);
 }
 
 #[test]

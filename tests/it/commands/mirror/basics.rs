@@ -2,7 +2,9 @@
 
 use std::fs;
 
-use crate::commands::scene::{HOST, LINUX, Scene, shows};
+use insta::assert_snapshot;
+
+use crate::commands::scene::{HOST, LINUX, Scene};
 use crate::support::registry::paths;
 use crate::support::{ProviderSpec, Signing};
 
@@ -16,15 +18,13 @@ fn holds_no_files(scene: &Scene) -> bool {
 #[test]
 fn address_is_mirrored_with_its_record_and_views() {
     let scene = Scene::usual();
-    shows(
-        &scene.mirror([NET]),
-        "code: 0
---- stdout
-mirrored 1 package (1.3 KiB)
---- stderr
-mirrored `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(scene.mirror([NET]), @"
+    code: 0
+    --- stdout
+    mirrored 1 package (1.3 KiB)
+    --- stderr
+    mirrored `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     let zh = scene.registry.zh("acme/net", "2.0.0", LINUX);
     let record = format!("records/2.0.0/2.0.0_{LINUX}_{}.json", zh.trim_start_matches("zh:"));
     let named = |name| format!("{HOST}/acme/net/{name}");
@@ -53,14 +53,12 @@ fn second_run_fetches_nothing() {
     scene.mirror([NET]).expect_code(0);
     let before = scene.names("mirror");
     scene.registry.clear_requests();
-    shows(
-        &scene.mirror([NET]),
-        "code: 0
---- stdout
-kept 1 package (1.3 KiB)
---- stderr
-",
-    );
+    assert_snapshot!(scene.mirror([NET]), @"
+    code: 0
+    --- stdout
+    kept 1 package (1.3 KiB)
+    --- stderr
+    ");
     // Which version is the newest has to be asked; nothing else.
     assert_eq!(scene.registry.request_lines(), ["GET /v1/providers/acme/net/versions"]);
     assert_eq!(scene.names("mirror"), before);
@@ -85,15 +83,13 @@ fn check_repairs_a_damaged_archive_of_the_right_size() {
     fs::write(&archive, &damaged).unwrap();
     scene.mirror([NET]).expect_code(0);
     assert!(fs::read(&archive).unwrap() == damaged, "the size alone does not tell");
-    shows(
-        &scene.mirror(["--check", NET]),
-        "code: 0
---- stdout
-mirrored 1 package (1.3 KiB)
---- stderr
-mirrored `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(scene.mirror(["--check", NET]), @"
+    code: 0
+    --- stdout
+    mirrored 1 package (1.3 KiB)
+    --- stderr
+    mirrored `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     assert!(fs::read(&archive).unwrap() == good);
 }
 
@@ -126,18 +122,16 @@ fn dry_run_tells_sizes_without_fetching_and_changes_nothing() {
     scene.mirror(["registry.example.test/acme/net@1.0.0"]).expect_code(0);
     let before = scene.names("mirror");
     scene.registry.clear_requests();
-    shows(
-        &scene.mirror(["--dry-run", "--all-versions", NET]),
-        "code: 0
---- stdout
-action  address                         version  platform     size
-keep    registry.example.test/acme/net  1.0.0    linux_amd64  1.3 KiB
-fetch   registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB
-fetch   registry.example.test/acme/net  2.0.0    linux_amd64  1.3 KiB
-would fetch 2 packages (2.7 KiB), kept 1 package (1.3 KiB)
---- stderr
-",
-    );
+    assert_snapshot!(scene.mirror(["--dry-run", "--all-versions", NET]), @"
+    code: 0
+    --- stdout
+    action  address                         version  platform     size
+    keep    registry.example.test/acme/net  1.0.0    linux_amd64  1.3 KiB
+    fetch   registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB
+    fetch   registry.example.test/acme/net  2.0.0    linux_amd64  1.3 KiB
+    would fetch 2 packages (2.7 KiB), kept 1 package (1.3 KiB)
+    --- stderr
+    ");
     let archives = scene.registry.request_lines().into_iter().filter(|it| it.contains(".zip"));
     let is_head = |line: &String| line.starts_with("HEAD ");
     let (heads, others): (Vec<_>, Vec<_>) = archives.partition(is_head);
@@ -171,29 +165,25 @@ fn packages_with_checksums_alone_are_mirrored_unless_a_signature_is_required() {
     scene.cx.config(&scene.registry.host_block("registry.opentofu.org"));
     let address = "registry.opentofu.org/acme/net";
     let refused = scene.mirror(["--tool", "tofu", "--require-signature", address]);
-    shows(
-        &refused,
-        "code: 10
---- stdout
-1 failure
---- stderr
-failed `acme/net` 1.0.0 for `linux_amd64`
-error: cannot mirror `registry.opentofu.org/acme/net` 1.0.0 for `linux_amd64`
-  caused by: the package is not signed, and `--require-signature` is set
+    assert_snapshot!(refused, @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    failed `acme/net` 1.0.0 for `linux_amd64`
+    error: cannot mirror `registry.opentofu.org/acme/net` 1.0.0 for `linux_amd64`
+      caused by: the package is not signed, and `--require-signature` is set
 
-hint: leave out `--require-signature` if checksums are enough
-",
-    );
+    hint: leave out `--require-signature` if checksums are enough
+    ");
     assert!(holds_no_files(&scene));
-    shows(
-        &scene.mirror(["--tool", "tofu", address]),
-        "code: 0
---- stdout
-mirrored 1 package (1.3 KiB)
---- stderr
-mirrored `acme/net` 1.0.0 for `linux_amd64` (checksum only, 1.3 KiB)
-",
-    );
+    assert_snapshot!(scene.mirror(["--tool", "tofu", address]), @"
+    code: 0
+    --- stdout
+    mirrored 1 package (1.3 KiB)
+    --- stderr
+    mirrored `acme/net` 1.0.0 for `linux_amd64` (checksum only, 1.3 KiB)
+    ");
     // What was mirrored by its checksum is no reason to let it pass later.
     scene.mirror(["--tool", "tofu", "--require-signature", address]).expect_code(10);
 }
@@ -204,20 +194,18 @@ fn provider_without_keys_is_refused_elsewhere() {
     let scene = Scene::of([net]);
     let outcome = scene.mirror([NET]);
     assert!(holds_no_files(&scene));
-    shows(
-        &outcome,
-        "code: 10
---- stdout
-1 failure
---- stderr
-failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-  caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
-  caused by: the signature is by key `[KEY]`, and the registry lists no key for it
+    assert_snapshot!(outcome, @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+    error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
+      caused by: the signature is by key `[KEY]`, and the registry lists no key for it
 
-hint: if the publisher has a new key, ask them to add it to the registry, then try again
-",
-    );
+    hint: if the publisher has a new key, ask them to add it to the registry, then try again
+    ");
 }
 
 #[test]

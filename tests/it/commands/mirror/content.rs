@@ -4,9 +4,10 @@ use std::fs;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use insta::assert_snapshot;
 use serde_json::{Value, json};
 
-use crate::commands::scene::{HOST, LINUX, Scene, shows};
+use crate::commands::scene::{HOST, LINUX, Scene};
 use crate::support::signing::Signer;
 use crate::support::{ProviderSpec, TestServer, tree};
 
@@ -109,15 +110,13 @@ fn version_with_capitals_is_packed_in_its_directory_and_unpacked_beside() {
     let net = ProviderSpec::new("acme/net").version("1.0.0-Beta1");
     let scene = Scene::of([net]);
     let address = "registry.example.test/acme/net@1.0.0-Beta1";
-    shows(
-        &scene.mirror([address]),
-        "code: 0
---- stdout
-mirrored 1 package (1.4 KiB)
---- stderr
-mirrored `registry.example.test/acme/net` 1.0.0-Beta1 for `linux_amd64` (signed, 1.4 KiB)
-",
-    );
+    assert_snapshot!(scene.mirror([address]), @"
+    code: 0
+    --- stdout
+    mirrored 1 package (1.4 KiB)
+    --- stderr
+    mirrored `registry.example.test/acme/net` 1.0.0-Beta1 for `linux_amd64` (signed, 1.4 KiB)
+    ");
     assert_eq!(
         scene.names("mirror/registry.example.test/acme/net"),
         [
@@ -159,15 +158,13 @@ fn international_host_has_packages_under_unicode_and_documents_under_punycode() 
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let mut scene = Scene::of([net]);
     scene.cx.config(&scene.registry.host_block("bücher.example"));
-    shows(
-        &scene.mirror(["bücher.example/acme/net"]),
-        "code: 0
---- stdout
-mirrored 1 package (1.3 KiB)
---- stderr
-mirrored `bücher.example/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(scene.mirror(["bücher.example/acme/net"]), @"
+    code: 0
+    --- stdout
+    mirrored 1 package (1.3 KiB)
+    --- stderr
+    mirrored `bücher.example/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     assert_eq!(
         scene.names("mirror"),
         [
@@ -197,17 +194,15 @@ fn host_with_a_port_is_mirrored_with_a_warning() {
     let ca = scene.registry.ca_file().to_owned();
     scene.cx.env("SSL_CERT_FILE", ca);
     let [net, dns] = ["net", "dns"].map(|ty| format!("{}/acme/{ty}", scene.registry.host()));
-    shows(
-        &scene.mirror(["-j1", &net, &dns]),
-        "code: 0
---- stdout
-mirrored 2 packages (2.7 KiB)
---- stderr
-mirrored `localhost:[PORT]/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-mirrored `localhost:[PORT]/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-warning: `localhost:[PORT]` has a port in its hostname, so the tools can use this mirror for it as a filesystem mirror or through `host` blocks, but not as a network mirror
-",
-    );
+    assert_snapshot!(scene.mirror(["-j1", &net, &dns]), @"
+    code: 0
+    --- stdout
+    mirrored 2 packages (2.7 KiB)
+    --- stderr
+    mirrored `localhost:[PORT]/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    mirrored `localhost:[PORT]/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    warning: `localhost:[PORT]` has a port in its hostname, so the tools can use this mirror for it as a filesystem mirror or through `host` blocks, but not as a network mirror
+    ");
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! `mirror` and packages that are not what they should be: exit code 10, and nothing bad on disk.
 
-use crate::commands::scene::{HOST, Scene, shows, without_digests};
+use insta::assert_snapshot;
+
+use crate::commands::scene::{HOST, Scene, without_digests};
 use crate::support::registry::{Dialect, paths};
 use crate::support::{Fault, Outcome, ProviderSpec, Signing, TestRegistry, When};
 
@@ -21,125 +23,111 @@ fn refused(provider: ProviderSpec) -> Outcome {
 
 #[test]
 fn tampered_archive() {
-    shows(
-        &without_digests(&refused(net().tampered())),
-        "code: 10
---- stdout
-1 failure
---- stderr
-failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-  caused by: the archive has SHA-256 `[DIGEST]`, expected `[DIGEST]`
+    assert_snapshot!(without_digests(&refused(net().tampered())), @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+    error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: the archive has SHA-256 `[DIGEST]`, expected `[DIGEST]`
 
-hint: a proxy or artifact store may have changed the package; if the error persists, report it to the operator of the source
-",
-    );
+    hint: a proxy or artifact store may have changed the package; if the error persists, report it to the operator of the source
+    ");
 }
 
 #[test]
 fn announced_digest_that_is_not_the_one_in_the_sums() {
-    shows(
-        &without_digests(&refused(net().wrong_shasum())),
-        "code: 10
---- stdout
-1 failure
---- stderr
-failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-  caused by: the SHA256SUMS document lists `[DIGEST]`, but the registry reports `[DIGEST]`
+    assert_snapshot!(without_digests(&refused(net().wrong_shasum())), @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+    error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: the SHA256SUMS document lists `[DIGEST]`, but the registry reports `[DIGEST]`
 
-hint: the source contradicts itself; report this to its operator
-",
-    );
+    hint: the source contradicts itself; report this to its operator
+    ");
 }
 
 #[test]
 fn sums_that_do_not_name_the_archive() {
-    shows(
-        &refused(net().edit_sums(|sums| sums.replace("linux", "plan9"))),
-        "code: 10
---- stdout
-1 failure
---- stderr
-failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-  caused by: the SHA256SUMS document does not list `terraform-provider-net_1.0.0_linux_amd64.zip`
+    assert_snapshot!(refused(net().edit_sums(|sums| sums.replace("linux", "plan9"))), @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+    error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: the SHA256SUMS document does not list `terraform-provider-net_1.0.0_linux_amd64.zip`
 
-hint: the source contradicts itself; report this to its operator
-",
-    );
+    hint: the source contradicts itself; report this to its operator
+    ");
 }
 
 #[test]
 fn signature_by_another_key() {
-    shows(
-        &refused(net().signing(Signing::Stranger)),
-        "code: 10
---- stdout
-1 failure
---- stderr
-failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-  caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
-  caused by: the signature is by key `[STRANGER]`, and the registry lists only `[KEY]`
+    assert_snapshot!(refused(net().signing(Signing::Stranger)), @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+    error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
+      caused by: the signature is by key `[STRANGER]`, and the registry lists only `[KEY]`
 
-hint: if the publisher has a new key, ask them to add it to the registry, then try again
-",
-    );
+    hint: if the publisher has a new key, ask them to add it to the registry, then try again
+    ");
 }
 
 #[test]
 fn signature_of_another_document() {
-    shows(
-        &refused(net().signing(Signing::OtherDocument)),
-        "code: 10
---- stdout
-1 failure
---- stderr
-failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-  caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
-  caused by: the signature by key `[KEY]` does not match the document
+    assert_snapshot!(refused(net().signing(Signing::OtherDocument)), @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+    error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
+      caused by: the signature by key `[KEY]` does not match the document
 
-hint: do not use this release until its publisher has explained or fixed the problem
-",
-    );
+    hint: do not use this release until its publisher has explained or fixed the problem
+    ");
 }
 
 #[test]
 fn signature_in_armor() {
-    shows(
-        &refused(net().signing(Signing::Armored)),
-        "code: 10
---- stdout
-1 failure
---- stderr
-failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-  caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
-  caused by: the signature is armored text instead of a binary detached signature
+    assert_snapshot!(refused(net().signing(Signing::Armored)), @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+    error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
+      caused by: the signature is armored text instead of a binary detached signature
 
-hint: do not use this release until its publisher has explained or fixed the problem
-",
-    );
+    hint: do not use this release until its publisher has explained or fixed the problem
+    ");
 }
 
 #[test]
 fn bytes_that_are_no_signature() {
-    shows(
-        &refused(net().signing(Signing::Garbage)),
-        "code: 10
---- stdout
-1 failure
---- stderr
-failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-  caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
-  caused by: the signature is not a binary detached OpenPGP signature
+    assert_snapshot!(refused(net().signing(Signing::Garbage)), @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+    error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
+      caused by: the signature is not a binary detached OpenPGP signature
 
-hint: do not use this release until its publisher has explained or fixed the problem
-",
-    );
+    hint: do not use this release until its publisher has explained or fixed the problem
+    ");
 }
 
 #[test]
@@ -171,24 +159,22 @@ fn one_failed_package_stops_no_other_and_the_gravest_code_wins() {
     let scene = Scene::of([good, bad]);
     let [good, bad, absent] = ["good", "bad", "absent"].map(|ty| format!("{HOST}/acme/{ty}"));
     let outcome = scene.mirror(["-j1", bad.as_str(), absent.as_str(), good.as_str()]);
-    shows(
-        &without_digests(&outcome),
-        "code: 10
---- stdout
-mirrored 1 package (1.3 KiB), 2 failures
---- stderr
-failed `registry.example.test/acme/bad` 1.0.0 for `linux_amd64`
-mirrored `registry.example.test/acme/good` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-error: cannot mirror `registry.example.test/acme/bad` 1.0.0 for `linux_amd64`
-  caused by: the archive has SHA-256 `[DIGEST]`, expected `[DIGEST]`
+    assert_snapshot!(without_digests(&outcome), @"
+    code: 10
+    --- stdout
+    mirrored 1 package (1.3 KiB), 2 failures
+    --- stderr
+    failed `registry.example.test/acme/bad` 1.0.0 for `linux_amd64`
+    mirrored `registry.example.test/acme/good` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    error: cannot mirror `registry.example.test/acme/bad` 1.0.0 for `linux_amd64`
+      caused by: the archive has SHA-256 `[DIGEST]`, expected `[DIGEST]`
 
-hint: a proxy or artifact store may have changed the package; if the error persists, report it to the operator of the source
-error: cannot find the versions of `registry.example.test/acme/absent`
-  caused by: the registry of `registry.example.test` has no provider `registry.example.test/acme/absent` (404 from `https://localhost:[PORT]/v1/providers/acme/absent/versions`)
+    hint: a proxy or artifact store may have changed the package; if the error persists, report it to the operator of the source
+    error: cannot find the versions of `registry.example.test/acme/absent`
+      caused by: the registry of `registry.example.test` has no provider `registry.example.test/acme/absent` (404 from `https://localhost:[PORT]/v1/providers/acme/absent/versions`)
 
-hint: check the address; a private registry may hide `registry.example.test/acme/absent` from requests without a token
-",
-    );
+    hint: check the address; a private registry may hide `registry.example.test/acme/absent` from requests without a token
+    ");
     let files = scene.names("mirror");
     assert!(files.iter().any(|name| name.ends_with("good_1.0.0_linux_amd64.zip")), "{files:?}");
     assert!(!files.iter().any(|name| name.ends_with("bad_1.0.0_linux_amd64.zip")), "{files:?}");
@@ -210,20 +196,18 @@ fn server_that_never_recovers_is_given_up() {
     let scene = Scene::of([net()]);
     let path = paths::archive("acme/net", "1.0.0", "linux_amd64");
     scene.registry.fault(&path, Fault::status(503));
-    shows(
-        &scene.mirror([NET]),
-        "code: 13
---- stdout
-1 failure
---- stderr
-failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-  caused by: cannot download the package
-  caused by: `https://localhost:[PORT]/archives/acme/net/1.0.0/terraform-provider-net_1.0.0_linux_amd64.zip` responded with status 503 after 2 tries
+    assert_snapshot!(scene.mirror([NET]), @"
+    code: 13
+    --- stdout
+    1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+    error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: cannot download the package
+      caused by: `https://localhost:[PORT]/archives/acme/net/1.0.0/terraform-provider-net_1.0.0_linux_amd64.zip` responded with status 503 after 2 tries
 
-hint: the server has a problem; try again later
-",
-    );
+    hint: the server has a problem; try again later
+    ");
     let files = scene.names("mirror");
     assert!(files.iter().all(|name| name.ends_with('/')), "{files:?}");
 }
@@ -234,18 +218,16 @@ fn directory_that_cannot_be_written_is_told() {
     let scene = Scene::of([net()]);
     // A file in the place of a directory refuses the superuser, too.
     scene.cx.write("mirror", "not a directory");
-    shows(
-        &scene.mirror([NET]),
-        "code: 1
---- stdout
-1 failure
---- stderr
-failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-  caused by: cannot create the directory `[TEMP]/place/mirror`
-  caused by: File exists (os error 17)
+    assert_snapshot!(scene.mirror([NET]), @"
+    code: 1
+    --- stdout
+    1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+    error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: cannot create the directory `[TEMP]/place/mirror`
+      caused by: File exists (os error 17)
 
-hint: a file is in the place of a directory; move the file, or choose another directory
-",
-    );
+    hint: a file is in the place of a directory; move the file, or choose another directory
+    ");
 }

@@ -6,9 +6,11 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, SystemTime};
 
+use insta::assert_snapshot;
+
 use super::withheld::{forget_wishes, prune};
 use crate::commands::module_scene::{call, file};
-use crate::commands::scene::{HOST, LINUX, Scene, module, shows};
+use crate::commands::scene::{HOST, LINUX, Scene, module};
 use crate::support::archive::{Member, zh, zip};
 use crate::support::{ProviderSpec, Reply, TestContext, TestRegistry, tree};
 
@@ -114,18 +116,16 @@ fn packages_asked(scene: &Scene) -> Vec<String> {
 #[test]
 fn a_module_comes_with_all_that_it_calls_and_requires() {
     let scene = scene();
-    shows(
-        &scene.mirror([&app(), "-j1", "--served-at", "https://m.example/x"]),
-        "code: 0
---- stdout
-mirrored 2 packages (2.7 KiB) and 2 modules
---- stderr
-mirrored module `registry.example.test/acme/app/any` 1.0.0
-mirrored module `base` from `registry.example.test/acme/base/any` 1.1.0 (<package>/main.tf:1 in module `registry.example.test/acme/app/any` 1.0.0)
-mirrored `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(scene.mirror([&app(), "-j1", "--served-at", "https://m.example/x"]), @"
+    code: 0
+    --- stdout
+    mirrored 2 packages (2.7 KiB) and 2 modules
+    --- stderr
+    mirrored module `registry.example.test/acme/app/any` 1.0.0
+    mirrored module `base` from `registry.example.test/acme/base/any` 1.1.0 (<package>/main.tf:1 in module `registry.example.test/acme/app/any` 1.0.0)
+    mirrored `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     let mut names = tree::names(&mirror_dir(&scene));
     names.retain(|name| {
         !name.starts_with(HOST)

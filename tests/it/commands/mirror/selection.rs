@@ -2,7 +2,9 @@
 
 use std::fs;
 
-use crate::commands::scene::{HOST, LINUX, Scene, shows};
+use insta::assert_snapshot;
+
+use crate::commands::scene::{HOST, LINUX, Scene};
 use crate::support::{ProviderSpec, TestRegistry};
 
 const NET: &str = "registry.example.test/acme/net";
@@ -27,16 +29,14 @@ fn gappy() -> Scene {
 #[test]
 fn latest_counts_the_newest_matching_versions() {
     let scene = Scene::usual();
-    shows(
-        &scene.mirror(["-j1", "--latest", "2", NET]),
-        "code: 0
---- stdout
-mirrored 2 packages (2.7 KiB)
---- stderr
-mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-mirrored `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(scene.mirror(["-j1", "--latest", "2", NET]), @"
+    code: 0
+    --- stdout
+    mirrored 2 packages (2.7 KiB)
+    --- stderr
+    mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    mirrored `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     assert_eq!(held(&scene), ["1.1.0_linux_amd64", "2.0.0_linux_amd64"]);
     let scene = Scene::usual();
     let constrained = format!("{NET}@<2.0.0");
@@ -73,17 +73,15 @@ fn all_platforms_are_those_that_the_registry_lists() {
     let scene = gappy();
     let outcome =
         scene.run(["mirror", "--to", "mirror", "-j1", "--platform", "all", "--latest", "2", NET]);
-    shows(
-        &outcome,
-        "code: 0
---- stdout
-mirrored 3 packages (4.1 KiB)
---- stderr
-mirrored `registry.example.test/acme/net` 1.0.0 for `darwin_arm64` (signed, 1.3 KiB)
-mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(outcome, @"
+    code: 0
+    --- stdout
+    mirrored 3 packages (4.1 KiB)
+    --- stderr
+    mirrored `registry.example.test/acme/net` 1.0.0 for `darwin_arm64` (signed, 1.3 KiB)
+    mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     assert_eq!(held(&scene), ["1.0.0_darwin_arm64", "1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
 }
 
@@ -91,23 +89,21 @@ mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 K
 fn missing_platform_is_an_error_and_the_rest_is_mirrored() {
     let scene = gappy();
     let outcome = scene.mirror(["-j1", "--platform", "darwin_arm64", "--latest", "2", NET]);
-    shows(
-        &outcome,
-        "code: 12
---- stdout
-mirrored 3 packages (4.1 KiB), 1 failure
---- stderr
-mirrored `registry.example.test/acme/net` 1.0.0 for `darwin_arm64` (signed, 1.3 KiB)
-mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-failed `registry.example.test/acme/net` 1.1.0 for `darwin_arm64`
-mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-error: cannot mirror `registry.example.test/acme/net` 1.1.0 for `darwin_arm64`
-  caused by: `registry.example.test/acme/net` 1.1.0 is not published for `darwin_arm64`
+    assert_snapshot!(outcome, @"
+    code: 12
+    --- stdout
+    mirrored 3 packages (4.1 KiB), 1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.1.0 for `darwin_arm64`
+    mirrored `registry.example.test/acme/net` 1.0.0 for `darwin_arm64` (signed, 1.3 KiB)
+    mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    error: cannot mirror `registry.example.test/acme/net` 1.1.0 for `darwin_arm64`
+      caused by: `registry.example.test/acme/net` 1.1.0 is not published for `darwin_arm64`
 
-hint: 1.1.0 is published for: linux_amd64
-hint: the newest version listed for `darwin_arm64` is 1.0.0
-",
-    );
+    hint: 1.1.0 is published for: linux_amd64
+    hint: the newest version listed for `darwin_arm64` is 1.0.0
+    ");
     assert_eq!(held(&scene), ["1.0.0_darwin_arm64", "1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
 }
 
@@ -115,28 +111,24 @@ hint: the newest version listed for `darwin_arm64` is 1.0.0
 fn missing_platform_can_be_skipped() {
     let scene = gappy();
     let skip = ["-j1", "--missing-platform", "skip", "--platform", "darwin_arm64", NET];
-    shows(
-        &scene.mirror(skip),
-        "code: 0
---- stdout
-mirrored 1 package (1.3 KiB), skipped 1 package
---- stderr
-skipped `registry.example.test/acme/net` 1.1.0 for `darwin_arm64`
-mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(scene.mirror(skip), @"
+    code: 0
+    --- stdout
+    mirrored 1 package (1.3 KiB), skipped 1 package
+    --- stderr
+    mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    skipped `registry.example.test/acme/net` 1.1.0 for `darwin_arm64`
+    ");
     let dry_run = ["mirror", "--to", "mirror", "--platform", LINUX, "--dry-run"];
-    shows(
-        &scene.cx.run(dry_run.into_iter().chain(skip)),
-        "code: 0
---- stdout
-action  address                         version  platform      size
-skip    registry.example.test/acme/net  1.1.0    darwin_arm64  ?
-keep    registry.example.test/acme/net  1.1.0    linux_amd64   1.3 KiB
-kept 1 package (1.3 KiB), skipped 1 package
---- stderr
-",
-    );
+    assert_snapshot!(scene.cx.run(dry_run.into_iter().chain(skip)), @"
+    code: 0
+    --- stdout
+    action  address                         version  platform      size
+    skip    registry.example.test/acme/net  1.1.0    darwin_arm64  ?
+    keep    registry.example.test/acme/net  1.1.0    linux_amd64   1.3 KiB
+    kept 1 package (1.3 KiB), skipped 1 package
+    --- stderr
+    ");
 }
 
 #[test]
@@ -144,20 +136,18 @@ fn platform_that_is_listed_but_not_published_is_missing_too() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").unpublished("darwin_arm64");
     let scene = Scene::of([net]);
     let outcome = scene.mirror(["-j1", "--platform", "darwin_arm64", NET]);
-    shows(
-        &outcome,
-        "code: 12
---- stdout
-mirrored 1 package (1.3 KiB), 1 failure
---- stderr
-failed `registry.example.test/acme/net` 1.0.0 for `darwin_arm64`
-mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `darwin_arm64`
-  caused by: `registry.example.test/acme/net` 1.0.0 is not published for `darwin_arm64`
+    assert_snapshot!(outcome, @"
+    code: 12
+    --- stdout
+    mirrored 1 package (1.3 KiB), 1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `darwin_arm64`
+    mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `darwin_arm64`
+      caused by: `registry.example.test/acme/net` 1.0.0 is not published for `darwin_arm64`
 
-hint: 1.0.0 is published for: linux_amd64
-",
-    );
+    hint: 1.0.0 is published for: linux_amd64
+    ");
     let skip = ["--missing-platform", "skip", "--platform", "darwin_arm64", NET];
     scene.mirror(skip).expect_code(0);
 }
@@ -200,16 +190,14 @@ fn lock_file_is_mirrored_exactly_and_a_second_run_asks_nothing() {
 
 #[test]
 fn lock_file_that_is_not_there_is_an_error() {
-    shows(
-        &Scene::usual().mirror(["--lock", "infra"]),
-        "code: 1
---- stdout
---- stderr
-error: the lock file `[TEMP]/place/infra` does not exist
+    assert_snapshot!(Scene::usual().mirror(["--lock", "infra"]), @"
+    code: 1
+    --- stdout
+    --- stderr
+    error: the lock file `[TEMP]/place/infra` does not exist
 
-hint: pass the path of the file itself, e.g. `infra/.terraform.lock.hcl`
-",
-    );
+    hint: pass the path of the file itself, e.g. `infra/.terraform.lock.hcl`
+    ");
 }
 
 #[test]
@@ -219,17 +207,15 @@ fn wishes_for_one_provider_are_united() {
     let scene = Scene::built(TestRegistry::builder().provider(net).provider(dns));
     let dns = "registry.example.test/acme/dns";
     let outcome = scene.mirror(["-j1", "registry.example.test/acme/net@1.0.0", NET, NET, dns]);
-    shows(
-        &outcome,
-        "code: 0
---- stdout
-mirrored 3 packages (4.1 KiB)
---- stderr
-mirrored `registry.example.test/acme/dns` 0.1.0 for `linux_amd64` (signed, 1.3 KiB)
-mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
-",
-    );
+    assert_snapshot!(outcome, @"
+    code: 0
+    --- stdout
+    mirrored 3 packages (4.1 KiB)
+    --- stderr
+    mirrored `registry.example.test/acme/dns` 0.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
     assert_eq!(held(&scene), ["1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
 }
 
@@ -263,16 +249,14 @@ fn platforms_of_the_mirror_are_the_default() {
     let scene = Scene::of([net, dns, odd]);
     let both = ["mirror", "--to", "mirror", "--platform", "linux_amd64,darwin_arm64", NET];
     scene.run(both).expect_code(0);
-    shows(
-        &scene.run(["mirror", "--to", "mirror", "registry.example.test/acme/dns"]),
-        "code: 0
---- stdout
-mirrored 1 package (1.3 KiB), skipped 1 package
---- stderr
-mirrored `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-skipped `registry.example.test/acme/dns` 1.0.0 for `darwin_arm64`
-",
-    );
+    assert_snapshot!(scene.run(["mirror", "--to", "mirror", "registry.example.test/acme/dns"]), @"
+    code: 0
+    --- stdout
+    mirrored 1 package (1.3 KiB), skipped 1 package
+    --- stderr
+    mirrored `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    skipped `registry.example.test/acme/dns` 1.0.0 for `darwin_arm64`
+    ");
     let outcome = scene.run(["mirror", "--to", "mirror", "registry.example.test/acme/odd"]);
     let outcome = outcome.expect_code(12);
     assert!(outcome.stderr.contains("is not published for any platform"), "{outcome}");

@@ -4,7 +4,9 @@ use std::fs;
 use std::io::Read;
 use std::process::Command;
 
-use crate::commands::scene::{HOST, LINUX, Scene, shows};
+use insta::assert_snapshot;
+
+use crate::commands::scene::{HOST, LINUX, Scene};
 use crate::support::process::Running;
 use crate::support::registry::paths;
 use crate::support::{Fault, ProviderSpec, tree};
@@ -57,16 +59,14 @@ fn interrupt_ends_with_130_and_removes_temporary_files() {
     let running = scene.start_mirror([NET]);
     scene.registry.wait_for(&archive, 1);
     running.interrupt();
-    shows(
-        &running.wait(),
-        "code: 130
---- stdout
---- stderr
-error: interrupted
+    assert_snapshot!(running.wait(), @"
+    code: 130
+    --- stdout
+    --- stderr
+    error: interrupted
 
-hint: finished work is kept; run the command again to continue
-",
-    );
+    hint: finished work is kept; run the command again to continue
+    ");
     let left: Vec<_> =
         scene.names("mirror").into_iter().filter(|name| !name.ends_with('/')).collect();
     assert_eq!(left, [""; 0]);

@@ -8,9 +8,10 @@ mod replaced_releases;
 
 use std::fs;
 
+use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::scene::{HOST, LINUX, Scene, copy, module, shows, taken_over};
+use crate::commands::scene::{HOST, LINUX, Scene, copy, module, taken_over};
 use crate::commands::verify::mirror::problems;
 use crate::support::archive::Member;
 use crate::support::registry::paths;
@@ -224,10 +225,12 @@ fn signature_can_be_required() {
         OLD,
     ]);
     outcome.expect_code(0);
-    shows(
-        &scene.cx.run(["verify", "--mirror", "copy"]),
-        "code: 0\n--- stdout\nverified 1 package (1.3 KiB, 1 checksum only), no problems\n--- stderr\n",
-    );
+    assert_snapshot!(scene.cx.run(["verify", "--mirror", "copy"]), @"
+    code: 0
+    --- stdout
+    verified 1 package (1.3 KiB, 1 checksum only), no problems
+    --- stderr
+    ");
     let outcome = scene.cx.run(["verify", "--mirror", "copy", "--require-signature", "--json"]);
     assert_eq!(
         (problems(&outcome), outcome.code),

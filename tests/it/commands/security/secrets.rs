@@ -7,6 +7,7 @@ use std::path::Path;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use insta::assert_snapshot;
 use serde_json::json;
 
 use crate::commands::git_scene::{add_submodule, guard, mirror};
@@ -16,7 +17,7 @@ use crate::commands::login_scene::{
 };
 use crate::commands::mirror::modules::{commit, git as run_git, publish, scene};
 use crate::commands::module_scene::{ModuleScene, call, file};
-use crate::commands::scene::{HOST, LINUX, Scene, module, shows};
+use crate::commands::scene::{HOST, LINUX, Scene, module};
 use crate::support::archive::zip;
 use crate::support::oauth::{TOKEN_PATH, browse, redirect_of};
 use crate::support::registry::paths;
@@ -179,18 +180,16 @@ fn refused_token_is_told_but_not_shown() {
     scene.cx.env(VARIABLE, "wrong-token");
     let outcome = scene.mirror(["-vv", NET]).expect_code(4);
     assert!(!outcome.to_string().contains("wrong-token"), "{outcome}");
-    shows(
-        &scene.mirror([NET]),
-        r#"code: 4
---- stdout
-1 failure
---- stderr
-error: cannot find the versions of `registry.example.test/acme/net`
-  caused by: host `registry.example.test` rejected its credentials (401 from `https://localhost:[PORT]/v1/providers/acme/net/versions`)
+    assert_snapshot!(scene.mirror([NET]), @r#"
+    code: 4
+    --- stdout
+    1 failure
+    --- stderr
+    error: cannot find the versions of `registry.example.test/acme/net`
+      caused by: host `registry.example.test` rejected its credentials (401 from `https://localhost:[PORT]/v1/providers/acme/net/versions`)
 
-hint: the token for `registry.example.test` may have expired or lack access to this address; log in with `provender login registry.example.test`, or set a token for it in `TF_TOKEN_registry_example_test` or in a `credentials "registry.example.test"` block of the CLI configuration
-"#,
-    );
+    hint: the token for `registry.example.test` may have expired or lack access to this address; log in with `provender login registry.example.test`, or set a token for it in `TF_TOKEN_registry_example_test` or in a `credentials "registry.example.test"` block of the CLI configuration
+    "#);
 }
 
 #[test]

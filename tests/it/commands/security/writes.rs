@@ -4,11 +4,13 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
+use insta::assert_snapshot;
+
 use super::scene::served;
 use crate::commands::install::modules::{MANIFEST, far, scene as scene_of_modules};
 use crate::commands::install::provider_archives::{NET, member, refused_everywhere, serving};
 use crate::commands::module_scene::call;
-use crate::commands::scene::{HOST, Scene, shows};
+use crate::commands::scene::{HOST, Scene};
 use crate::support::archive::{Member, release, zip};
 use crate::support::{Outcome, tree};
 
@@ -164,19 +166,17 @@ fn with(member: Member) -> Vec<u8> {
 #[test]
 fn entry_that_climbs_out() {
     let archive = with(member("../../escaped", 0o644, b"x"));
-    shows(
-        &refused_everywhere(archive),
-        "code: 10
---- stdout
-1 failure
---- stderr
-failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-  caused by: the name of entry `../../escaped` leads out of its directory
+    assert_snapshot!(refused_everywhere(archive), @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+    error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: the name of entry `../../escaped` leads out of its directory
 
-hint: do not use this package: it was published broken or damaged in storage; report it to its source
-",
-    );
+    hint: do not use this package: it was published broken or damaged in storage; report it to its source
+    ");
 }
 
 #[test]

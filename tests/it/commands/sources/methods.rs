@@ -2,13 +2,14 @@
 
 use std::fs;
 
+use insta::assert_snapshot;
 use serde_json::json;
 
 use crate::support::registry::paths;
 use crate::support::server::Transport;
 use crate::support::{ProviderSpec, Reply, TestServer, tree};
 
-use crate::commands::scene::{HOST, LINUX, Scene, lock_header, shows};
+use crate::commands::scene::{HOST, LINUX, Scene, lock_header};
 
 /// A scene whose `mirror` holds these versions of `acme/net`, and whose registry was not asked yet.
 fn mirrored(versions: &[&str]) -> Scene {
@@ -279,17 +280,15 @@ fn implied_mirror_hides_the_registry() {
     assert_eq!(scene.registry.request_lines(), [""; 0]);
     assert_eq!(scene.lock_file(), Some(scene.h1_lock("1.0.0")));
     scene.root_in("newer", [("acme/net", "~> 2.0")]);
-    shows(
-        &scene.install_in("newer", []),
-        "code: 12
---- stdout
-1 failure
---- stderr
-error: no version of `registry.example.test/acme/net` in the implied local mirror `[TEMP]/home/.local/share/terraform/plugins` matches `~> 2.0`
+    assert_snapshot!(scene.install_in("newer", []), @"
+    code: 12
+    --- stdout
+    1 failure
+    --- stderr
+    error: no version of `registry.example.test/acme/net` in the implied local mirror `[TEMP]/home/.local/share/terraform/plugins` matches `~> 2.0`
 
-hint: the registry is not asked for providers in an implied local mirror; delete this one there to use the registry
-",
-    );
+    hint: the registry is not asked for providers in an implied local mirror; delete this one there to use the registry
+    ");
     // With an address, the registry's newest version is wanted, even if the mirror has an older one.
     let address = format!("{HOST}/acme/net");
     scene.install(["--dir", dir, &address]).expect_code(0);

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use crate::commands::mirror::modules as mirror_modules;
-use crate::commands::scene::{HOST, LINUX, Scene, shows};
+use crate::commands::scene::{HOST, LINUX, Scene};
 use crate::support::registry::paths;
 use crate::support::signing::Signer;
 use crate::support::{Outcome, ProviderSpec, Reply};
@@ -141,9 +141,9 @@ fn a_mirror_warns_if_one_lock_file_lifts_the_age_for_everybody() {
 fn where_all_that_fits_is_too_new_the_error_says_when_it_may_be_used() {
     let scene = scene("min_age = \"7d\"\n");
     scene.root([("acme/net", ">= 2.0")]);
-    shows(
-        &timeless(&scene.install([])),
-        &format!(
+    assert_eq!(
+        timeless(&scene.install([])).to_string(),
+        format!(
             "code: 12
 --- stdout
 1 failure
@@ -152,7 +152,7 @@ error: {HELD}
 
 hint: to use it now, add `allow \"{NET}@2.0.0\" {{}}` to the project file, or pass `--min-age 0d`
 "
-        ),
+        )
     );
     scene.install(["--min-age", "0d"]).expect_code(0);
     locks(&scene, "2.0.0");

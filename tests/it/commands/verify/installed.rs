@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 
 use super::mirror::problems;
-use crate::commands::scene::{HOST, LINUX, Scene, shows};
+use crate::commands::scene::{HOST, LINUX, Scene};
 use crate::support::{Outcome, ProviderSpec, tree};
 
 const LOCK: &str = ".terraform.lock.hcl";
@@ -57,6 +57,7 @@ enum Left {
 }
 
 use Left::{All, Nothing};
+use insta::assert_snapshot;
 
 /// A damage: its name, what does it, the problems expected, the exit code, and what `--fix` leaves.
 type Damage = (&'static str, fn(&Scene), &'static [&'static str], i32, Left);
@@ -296,10 +297,12 @@ fn healthy_root_module_gives_no_finding() {
     let scene = installed();
     let before = tree::tree_with_digests(&scene.cx.work());
     scene.registry.clear_requests();
-    shows(
-        &verify(&scene, &[]),
-        "code: 0\n--- stdout\nverified 2 packages, no problems\n--- stderr\n",
-    );
+    assert_snapshot!(verify(&scene, &[]), @"
+    code: 0
+    --- stdout
+    verified 2 packages, no problems
+    --- stderr
+    ");
     assert_eq!(tree::tree_with_digests(&scene.cx.work()), before);
     assert_eq!(scene.registry.request_lines(), [""; 0]);
 }
@@ -363,21 +366,19 @@ fn every_damage_of_a_root_module_is_found_named_and_mended_where_that_can_be() {
 fn problems_are_shown_with_what_was_got_and_expected() {
     let scene = installed();
     fs::remove_dir_all(dir(&scene, "dns", "2.0.0")).unwrap();
-    shows(
-        &verify(&scene, &[]),
-        "code: 11
---- stdout
-problem  address                         version  platform
-missing  registry.example.test/acme/dns  2.0.0    linux_amd64
-    path: [TEMP]/place/.terraform/providers/registry.example.test/acme/dns/2.0.0/linux_amd64
-    the lock file selects it, but it is not installed
-verified 1 package, 1 problem
---- stderr
-error: verification found 1 problem
+    assert_snapshot!(verify(&scene, &[]), @"
+    code: 11
+    --- stdout
+    problem  address                         version  platform
+    missing  registry.example.test/acme/dns  2.0.0    linux_amd64
+        path: [TEMP]/place/.terraform/providers/registry.example.test/acme/dns/2.0.0/linux_amd64
+        the lock file selects it, but it is not installed
+    verified 1 package, 1 problem
+    --- stderr
+    error: verification found 1 problem
 
-hint: after finding the cause, run with `--fix` to download damaged or missing packages again and to rewrite indexes
-",
-    );
+    hint: after finding the cause, run with `--fix` to download damaged or missing packages again and to rewrite indexes
+    ");
 }
 
 #[test]
@@ -399,21 +400,19 @@ fn every_lock_file_below_is_verified() {
     let verified = |root: &str| (root.to_owned(), "verified".to_owned());
     assert_eq!(roots(&outcome), [verified("a"), verified("b/c")]);
     fs::remove_dir_all(scene.installed_in("b/c", "1.0.0", "")).unwrap();
-    shows(
-        &verify(&[]),
-        "code: 11
---- stdout
-problem  address                         version  platform     root module
-missing  registry.example.test/acme/net  1.0.0    linux_amd64  b/c
-    path: [TEMP]/place/b/c/.terraform/providers/registry.example.test/acme/net/1.0.0/linux_amd64
-    the lock file selects it, but it is not installed
-verified 1 package, 1 problem
---- stderr
-error: verification found 1 problem
+    assert_snapshot!(verify(&[]), @"
+    code: 11
+    --- stdout
+    problem  address                         version  platform     root module
+    missing  registry.example.test/acme/net  1.0.0    linux_amd64  b/c
+        path: [TEMP]/place/b/c/.terraform/providers/registry.example.test/acme/net/1.0.0/linux_amd64
+        the lock file selects it, but it is not installed
+    verified 1 package, 1 problem
+    --- stderr
+    error: verification found 1 problem
 
-hint: after finding the cause, run with `--fix` to download damaged or missing packages again and to rewrite indexes
-",
-    );
+    hint: after finding the cause, run with `--fix` to download damaged or missing packages again and to rewrite indexes
+    ");
     assert_eq!(problems(&verify(&["--fix", "--json"])), ["missing 1.0.0 linux_amd64 fixed"]);
     verify(&[]).expect_code(0);
     scene.root_in("unlocked", [("acme/net", "")]);
@@ -427,17 +426,15 @@ hint: after finding the cause, run with `--fix` to download damaged or missing p
 #[test]
 fn lock_file_has_to_be_there() {
     let scene = Scene::usual();
-    shows(
-        &scene.run(["verify"]),
-        "code: 1
---- stdout
-verified 0 packages, 1 failure
---- stderr
-error: the lock file `[TEMP]/place/.terraform.lock.hcl` does not exist
+    assert_snapshot!(scene.run(["verify"]), @"
+    code: 1
+    --- stdout
+    verified 0 packages, 1 failure
+    --- stderr
+    error: the lock file `[TEMP]/place/.terraform.lock.hcl` does not exist
 
-hint: create it with `provender lock` or `provender install`, or use `--chdir DIR` to choose the root module's directory
-",
-    );
+    hint: create it with `provender lock` or `provender install`, or use `--chdir DIR` to choose the root module's directory
+    ");
     let code = |arguments: &[&str]| scene.cx.run(arguments).code;
     assert_eq!(code(&["verify"]), 1);
     assert_eq!(code(&["verify", "--recursive"]), 1);

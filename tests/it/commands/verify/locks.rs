@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::mirror::problems;
-use crate::commands::scene::{HOST, LINUX, Scene, shows};
+use crate::commands::scene::{HOST, LINUX, Scene};
 use crate::support::archive::{self, Member};
 use crate::support::{Outcome, ProviderSpec, TestRegistry, TestServer};
 
@@ -49,10 +49,10 @@ fn mirror_directory_and_network_mirror_have_what_is_locked() {
     let scene = locked_and_mirrored(net());
     let healthy = "code: 0\n--- stdout\nverified 2 packages (2.7 KiB), no problems\n--- stderr\n";
     let both = ["--platform", "darwin_arm64", "--mirror"];
-    shows(&verify(&scene, &[&both[..], &["mirror"]].concat()), healthy);
+    assert_eq!(verify(&scene, &[&both[..], &["mirror"]].concat()).to_string(), healthy);
     let server = TestServer::of_directory(&scene.cx.work().join("mirror"));
     let url = server.url("/");
-    shows(&verify(&scene, &[&both[..], &[&url]].concat()), healthy);
+    assert_eq!(verify(&scene, &[&both[..], &[&url]].concat()).to_string(), healthy);
 }
 
 #[test]

@@ -6,9 +6,10 @@ use std::path::PathBuf;
 use Left::{All, Nothing, These};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use insta::assert_snapshot;
 use serde_json::Value;
 
-use crate::commands::scene::{HOST, LINUX, Scene, packages, shows};
+use crate::commands::scene::{HOST, LINUX, Scene, packages};
 use crate::support::signing::Signer;
 use crate::support::{Outcome, ProviderSpec, tree};
 
@@ -94,10 +95,14 @@ fn healthy_mirror_gives_no_finding() {
     let before = tree::tree_with_digests(&scene.cx.work());
     scene.registry.clear_requests();
     for more in [&[][..], &["--quick"], &["--require-signature"], &["--expired-keys", "reject"]] {
-        shows(
-            &verify(&scene, more),
-            "code: 0\n--- stdout\nverified 4 packages (5.5 KiB, 4 signed), no problems\n--- stderr\n",
-        );
+        insta::allow_duplicates! {
+            assert_snapshot!(verify(&scene, more), @"
+            code: 0
+            --- stdout
+            verified 4 packages (5.5 KiB, 4 signed), no problems
+            --- stderr
+            ");
+        }
     }
     assert_eq!(tree::tree_with_digests(&scene.cx.work()), before);
     assert_eq!(scene.registry.request_lines(), [""; 0]);

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use crate::commands::install::modules::{MANIFEST, call, far, file, scene};
 use crate::commands::lock::modules::{LOCK, change_archive, lock, locked, module_lock};
-use crate::commands::scene::{HOST, LINUX, Scene, module, shows};
+use crate::commands::scene::{HOST, LINUX, Scene, module};
 use crate::support::archive::zip;
 use crate::support::{Outcome, Reply, tree};
 
@@ -61,6 +61,7 @@ enum Left {
 }
 
 use Left::{All, Nothing};
+use insta::assert_snapshot;
 
 /// A damage: its name, what does it, the problems expected, the exit code, and what `--fix` leaves.
 type Damage = (&'static str, fn(&Scene), &'static [&'static str], i32, Left);
@@ -256,9 +257,7 @@ fn a_tree_of_the_changed_archive_is_refused_with_both_hashes() {
     let json = verify(&scene, &["--json"]).expect_code(10).json();
     let got = json["findings"][0]["got"].as_str().unwrap().to_owned();
     assert!(got.starts_with("h1:") && got != expected);
-    shows(
-        &verify(&scene, &[]),
-        &format!(
+    assert_eq!(verify(&scene, &[]).to_string(), format!(
             "code: 10
 --- stdout
 problem   address                             version  platform
@@ -274,8 +273,7 @@ error: verification found 1 problem
 hint: after finding the cause, run with `--fix` to download damaged or missing packages again and to rewrite indexes
 "
         )
-        .replace("1.0.0    \n", "1.0.0\n"),
-    );
+        .replace("1.0.0    \n", "1.0.0\n"));
     // What cannot be mended is told: the publisher has nothing else.
     let outcome = verify(&scene, &["--fix", "--no-cache"]).expect_code(10);
     assert!(outcome.stderr.contains("has changed since it was locked"), "{outcome}");
@@ -299,14 +297,18 @@ fn root_modules_without_providers_and_trees_are_verified() {
     let outcome = verify(&scene, &["--chdir", "a"]).expect_code(11);
     assert!(outcome.stdout.contains("missing"), "{outcome}");
     scene.install(["--recursive"]).expect_code(0);
-    shows(
-        &verify(&scene, &["--chdir", "a"]),
-        "code: 0\n--- stdout\nverified 0 packages, 1 module, no problems\n--- stderr\n",
-    );
-    shows(
-        &verify(&scene, &["--recursive"]),
-        "code: 0\n--- stdout\nverified 1 package, 2 modules, no problems\n--- stderr\n",
-    );
+    assert_snapshot!(verify(&scene, &["--chdir", "a"]), @"
+    code: 0
+    --- stdout
+    verified 0 packages, 1 module, no problems
+    --- stderr
+    ");
+    assert_snapshot!(verify(&scene, &["--recursive"]), @"
+    code: 0
+    --- stdout
+    verified 1 package, 2 modules, no problems
+    --- stderr
+    ");
     fs::remove_file(scene.cx.work().join("a").join(LOCK)).unwrap();
     fs::remove_file(scene.cx.work().join("a/.terraform.lock.hcl")).unwrap_or_default();
     let outcome = verify(&scene, &["--chdir", "a"]).expect_code(0);
