@@ -381,7 +381,7 @@ fn the_real_terraform_installs_from_this_registry() {
         return;
     };
     let outcome = outcome.expect_code(0);
-    let key = support::signing::Signer::publisher().key_id();
+    let key = crate::support::signing::Signer::publisher().key_id();
     let line = format!("Installed {source} v1.2.3 (self-signed, key ID {key})");
     assert!(outcome.stdout.contains(&line), "{outcome}");
     let lock = context.read(".terraform.lock.hcl");

@@ -280,7 +280,7 @@ fn forget_wishes(scene: &Scene, mirror: &str) {
     let wanted = scene.cx.work().join(mirror).join("wanted");
     for name in tree::names(&wanted) {
         crate::commands::scene::change(&wanted.join(name), |it| {
-            it["date"] = "2020-01-01T00:00:00Z".into()
+            it["date"] = "2020-01-01T00:00:00Z".into();
         });
     }
 }
