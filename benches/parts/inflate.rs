@@ -1,7 +1,4 @@
 //! Inflating a package. Bytes per second are those of the inflated side.
-//!
-//! Only streams can be read in constant memory: `libdeflate` wants the whole archive and room for the whole
-//! content, which may be gigabytes, and is here to show what that costs.
 
 use std::io::{Read, Write};
 
@@ -49,17 +46,6 @@ fn miniz_oxide(bencher: Bencher) {
                 return size;
             }
         }
-    });
-}
-
-/// Whole buffers only.
-#[divan::bench]
-fn libdeflate_whole(bencher: Bencher) {
-    measure(bencher, |deflated| {
-        let mut content = vec![0; SIZE];
-        libdeflater::Decompressor::new()
-            .deflate_decompress(deflated, &mut content)
-            .expect("it is sound")
     });
 }
 

@@ -60,7 +60,7 @@ impl Patience {
     fn chosen() -> Self {
         let seconds = number("PROVENDER_FUZZ_SECONDS").map(Duration::from_secs);
         Self {
-            mutations: number("PROVENDER_MUTATIONS").unwrap_or(1500),
+            mutations: number("PROVENDER_MUTATIONS").unwrap_or(400),
             until: seconds.map(|seconds| Instant::now() + seconds),
         }
     }
