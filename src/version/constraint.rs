@@ -4,6 +4,8 @@
 use std::cmp::Ordering;
 use std::fmt;
 
+use semver::{BuildMetadata, Prerelease};
+
 use super::Version;
 use super::number::write_suffix;
 
@@ -19,9 +21,9 @@ pub struct Constraint {
     /// `None` if not written; zero if it was left out before a prerelease or build part.
     pub patch: Option<u64>,
     /// The prerelease, or empty.
-    pub pre: String,
+    pub pre: Prerelease,
     /// The build metadata, or empty.
-    pub meta: String,
+    pub meta: BuildMetadata,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -52,7 +54,7 @@ impl Constraint {
     /// The version in the term. Missing numbers are zero (facts 11.4).
     pub fn boundary(&self) -> Version {
         let numbers = [self.major, self.minor.unwrap_or(0), self.patch.unwrap_or(0)];
-        Version::of_parts(numbers, &self.pre, &self.meta)
+        Version::from_parts(numbers, self.pre.clone(), self.meta.clone())
     }
 
     /// Whether `version` satisfies this term by precedence alone. Only `=` and `!=` compare build

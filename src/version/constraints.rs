@@ -39,8 +39,8 @@ impl VersionConstraints {
             major,
             minor: Some(minor),
             patch: Some(patch),
-            pre: version.pre().to_owned(),
-            meta: version.meta().to_owned(),
+            pre: version.pre().clone(),
+            meta: version.meta().clone(),
         };
         Self { terms: vec![term] }
     }
@@ -261,7 +261,7 @@ mod tests {
         for _ in 0..3 {
             available.rotate_left(1);
             let selected = VersionConstraints::default().select(&available);
-            assert_eq!(selected.unwrap().meta(), "c");
+            assert_eq!(selected.unwrap().meta().as_str(), "c");
         }
     }
 

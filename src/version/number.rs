@@ -4,59 +4,55 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 
+use semver::{BuildMetadata, Prerelease};
+
 use super::precedence::compare_prereleases;
 use super::scan::{self, ScanProblem};
 use crate::failure::{Advice, ExitCode, Failure};
 
-/// A provider version.
+/// A provider version: a semantic version that is parsed and ordered as in the tools.
 ///
 /// Equality includes build metadata, precedence does not. The order is total: by precedence, then
 /// by the metadata as text. `Display` prints the canonical text, which always has three numbers.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct Version {
-    major: u64,
-    minor: u64,
-    patch: u64,
-    pre: String,
-    meta: String,
-}
+pub struct Version(semver::Version);
 
 impl Version {
     /// A release, without prerelease and build metadata.
     pub fn new(major: u64, minor: u64, patch: u64) -> Self {
-        Self { major, minor, patch, pre: String::new(), meta: String::new() }
+        Self(semver::Version::new(major, minor, patch))
     }
 
     /// Builds a version from scanned parts.
-    pub(super) fn of_parts(numbers: [u64; 3], pre: &str, meta: &str) -> Self {
+    pub(super) fn from_parts(numbers: [u64; 3], pre: Prerelease, build: BuildMetadata) -> Self {
         let [major, minor, patch] = numbers;
-        Self { major, minor, patch, pre: pre.to_owned(), meta: meta.to_owned() }
+        Self(semver::Version { major, minor, patch, pre, build })
     }
 
     pub fn major(&self) -> u64 {
-        self.major
+        self.0.major
     }
 
     pub fn minor(&self) -> u64 {
-        self.minor
+        self.0.minor
     }
 
     pub fn patch(&self) -> u64 {
-        self.patch
+        self.0.patch
     }
 
     /// The prerelease without its hyphen, or empty.
-    pub fn pre(&self) -> &str {
-        &self.pre
+    pub fn pre(&self) -> &Prerelease {
+        &self.0.pre
     }
 
     /// The build metadata without its plus sign, or empty.
-    pub fn meta(&self) -> &str {
-        &self.meta
+    pub fn meta(&self) -> &BuildMetadata {
+        &self.0.build
     }
 
     pub fn is_prerelease(&self) -> bool {
-        !self.pre.is_empty()
+        !self.0.pre.is_empty()
     }
 
     /// Whether this is exactly 0.0.0, which the tools treat as "no version" and never select (facts
@@ -69,11 +65,11 @@ impl Version {
     pub fn cmp_precedence(&self, other: &Self) -> Ordering {
         self.numbers()
             .cmp(&other.numbers())
-            .then_with(|| compare_prereleases(&self.pre, &other.pre))
+            .then_with(|| compare_prereleases(self.pre(), other.pre()))
     }
 
     pub(super) fn numbers(&self) -> [u64; 3] {
-        [self.major, self.minor, self.patch]
+        [self.0.major, self.0.minor, self.0.patch]
     }
 }
 
@@ -85,7 +81,7 @@ impl PartialOrd for Version {
 
 impl Ord for Version {
     fn cmp(&self, other: &Self) -> Ordering {
-        self.cmp_precedence(other).then_with(|| self.meta.cmp(&other.meta))
+        self.cmp_precedence(other).then_with(|| self.meta().as_str().cmp(other.meta()))
     }
 }
 
@@ -96,14 +92,13 @@ impl FromStr for Version {
         let scanned =
             scan::scan(text).map_err(|problem| VersionError { text: text.to_owned(), problem })?;
         let number = |index| scanned.number(index).unwrap_or(0);
-        Ok(Self::of_parts([number(0), number(1), number(2)], &scanned.pre, &scanned.meta))
+        Ok(Self::from_parts([number(0), number(1), number(2)], scanned.pre, scanned.meta))
     }
 }
 
 impl fmt::Display for Version {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}.{}", self.major, self.minor, self.patch)?;
-        write_suffix(f, &self.pre, &self.meta)
+        write!(f, "{}", self.0)
     }
 }
 
@@ -144,7 +139,8 @@ impl Failure for VersionError {
             | ScanProblem::NotANumber
             | ScanProblem::TooLarge
             | ScanProblem::TooManyNumbers
-            | ScanProblem::Suffix => ExitCode::Usage.into(),
+            | ScanProblem::Suffix
+            | ScanProblem::Identifier => ExitCode::Usage.into(),
         }
     }
 }

@@ -3,16 +3,18 @@
 //! One to three numbers separated by dots, then optionally `-PRE`, then optionally `+META`. Like
 //! the tools, this accepts a trailing dot and an empty PRE or META at the very end. Numbers beyond
 //! 64 bits crash the tools and are refused here. PRE and META end up in file names, so they cannot
-//! contain path separators.
+//! contain path separators. Unlike the tools, this requires both to be valid in semantic versioning.
+
+use semver::{BuildMetadata, Prerelease};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Scanned {
     /// One to three numbers.
     pub(super) numbers: Vec<u64>,
     /// The prerelease, or empty.
-    pub(super) pre: String,
+    pub(super) pre: Prerelease,
     /// The build metadata, or empty.
-    pub(super) meta: String,
+    pub(super) meta: BuildMetadata,
 }
 
 impl Scanned {
@@ -31,6 +33,8 @@ pub(super) enum ScanProblem {
     TooManyNumbers,
     /// Invalid characters in the prerelease or build metadata, or an empty prerelease before a `+`.
     Suffix,
+    /// An empty identifier, as in `-a..b`, or a leading zero in a prerelease, as in `-01`.
+    Identifier,
 }
 
 impl ScanProblem {
@@ -44,6 +48,9 @@ impl ScanProblem {
             Self::TooManyNumbers => "has more than three numbers",
             Self::Suffix => {
                 "has a prerelease or build part with characters other than letters, digits, `.` and `-`"
+            }
+            Self::Identifier => {
+                "has an empty identifier after `-` or `+`, or a prerelease number with a leading zero"
             }
         }
     }
@@ -83,7 +90,7 @@ fn scan_number(digits: &str) -> Result<u64, ScanProblem> {
 }
 
 /// Reads `[-PRE][+META]`.
-fn scan_suffix(text: &str) -> Result<(String, String), ScanProblem> {
+fn scan_suffix(text: &str) -> Result<(Prerelease, BuildMetadata), ScanProblem> {
     if !text.is_empty() && !text.starts_with(['-', '+']) {
         return Err(ScanProblem::NotANumber);
     }
@@ -96,7 +103,8 @@ fn scan_suffix(text: &str) -> Result<(String, String), ScanProblem> {
     if !pre.chars().chain(meta.chars()).all(is_suffix_char) {
         return Err(ScanProblem::Suffix);
     }
-    Ok((pre.to_owned(), meta.to_owned()))
+    let invalid = |_| ScanProblem::Identifier;
+    Ok((pre.parse().map_err(invalid)?, meta.parse().map_err(invalid)?))
 }
 
 fn is_suffix_char(c: char) -> bool {
@@ -109,7 +117,9 @@ mod tests {
 
     #[test]
     fn each_mistake_is_told_apart() {
-        use ScanProblem::{Empty, NotANumber, Prefix, Suffix, TooLarge, TooManyNumbers};
+        use ScanProblem::{
+            Empty, Identifier, NotANumber, Prefix, Suffix, TooLarge, TooManyNumbers,
+        };
         let cases = [
             ("", Empty),
             ("v1.0", Prefix),
@@ -125,6 +135,9 @@ mod tests {
             ("1.0.0-+a", Suffix),
             ("1.0.0-b_1", Suffix),
             ("1.0.0+a+b", Suffix),
+            ("1.0.0-01", Identifier),
+            ("1.0.0-a..b", Identifier),
+            ("1.0.0+.", Identifier),
         ];
         for (text, problem) in cases {
             assert_eq!(scan(text), Err(problem), "{text:?}");

@@ -40,6 +40,6 @@ fn as_json(term: &Constraint) -> Value {
     };
     json!({
         "op": op, "major": term.major, "minor": term.minor, "patch": term.patch,
-        "pre": term.pre, "meta": term.meta,
+        "pre": term.pre.as_str(), "meta": term.meta.as_str(),
     })
 }

@@ -15,7 +15,15 @@ const DELIBERATE: &[(&str, &str, &str)] = &[
     ("config-scan.json", "provider-each", NO_PACKAGE),
     ("config-scan.json", "required_version-bad-syntax", NO_PACKAGE),
     ("config-scan.json", "terraform-required-string", NO_PACKAGE),
+    ("constraints-parse.json", r#""1.0.0-01""#, NOT_SEMVER),
+    ("constraints-parse.json", r#""1.0.0-beta..1""#, NOT_SEMVER),
+    ("versions.json", r#""1.0.0-.""#, NOT_SEMVER),
+    ("versions.json", r#""1.0.0-a.01""#, NOT_SEMVER),
+    ("versions.json", r#""1.0.0-beta..1""#, NOT_SEMVER),
+    ("versions.json", "1.0.0-01 1.0.0-1", NOT_SEMVER),
 ];
+const NOT_SEMVER: &str =
+    "semantic versioning forbids this prerelease, and no known release has one";
 const NOT_WRITTEN: &str = "no real CLI configuration has heredocs, or octal or hexadecimal forms";
 const NO_PACKAGE: &str = "the problem decides no package, so it is left to the tools";
 

@@ -27,7 +27,10 @@ fn parse(case: &Value) -> Result<(), String> {
             same(&version.to_string().as_str(), &text(case, "canonical"))?;
             let numbers = [version.major(), version.minor(), version.patch()];
             same(&numbers, &["major", "minor", "patch"].map(|key| case[key].as_u64().unwrap()))?;
-            same(&(version.pre(), version.meta()), &(text(case, "pre"), text(case, "meta")))
+            same(
+                &(version.pre().as_str(), version.meta().as_str()),
+                &(text(case, "pre"), text(case, "meta")),
+            )
         }
         Ok(version) => Err(format!("got {version}, expected a refusal")),
         Err(error) if flag(case, "ok") => Err(format!("refused: {error}")),
@@ -36,7 +39,8 @@ fn parse(case: &Value) -> Result<(), String> {
 }
 
 fn compare(case: &Value) -> Result<(), String> {
-    let [one, other] = ["a", "b"].map(|key| text(case, key).parse::<Version>().unwrap());
+    let version = |key| text(case, key).parse::<Version>().map_err(|error| error.to_string());
+    let (one, other) = (version("a")?, version("b")?);
     let expected = match case["cmp"].as_i64() {
         Some(-1) => Ordering::Less,
         Some(0) => Ordering::Equal,
