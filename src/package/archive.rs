@@ -10,7 +10,7 @@
 //! - zip bomb by overlap (many entries over the same bytes): byte ranges of entries must not
 //!   overlap;
 //! - zip bomb by count or by names: the number of entries, the length of each name and the sum of
-//!   these lengths are capped before anything is kept;
+//!   all names, extra fields and comments are capped;
 //! - a central directory with more or fewer entries than declared, so that some stay hidden:
 //!   refused;
 //! - content that does not match its CRC-32 or size, encrypted content, rare compression methods:
@@ -18,21 +18,22 @@
 //! - names that contain terminal escape sequences: printed escaped and shortened.
 
 use std::fs::File;
-use std::io;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use rawzip::{
-    CompressionMethod, ErrorKind, MAX_CENTRAL_DIRECTORY_RECORD_SIZE, ZipArchive,
-    ZipArchiveEntryWayfinder, ZipFileHeaderRecord, ZipLocator,
-};
+use zip::read::{ArchiveOffset, Config, ZipFileEntry};
+use zip::result::{ZipError, ZipResult};
+use zip::unstable::read::ZipIterable;
+use zip::{CompressionMethod, HasZipMetadata as _};
 
 use crate::disk::SafePath;
 
 use super::archive_error::ArchiveError;
-use super::arriving::ArchiveBytes;
+use super::arriving::{ArchiveBytes, ArchiveReader};
 
 const TYPE_MASK: u32 = 0o170_000;
 const DIRECTORY: u32 = 0o040_000;
+const DOS_DIRECTORY: u32 = 0x10;
 
 /// Limits the entries of an archive, and also the files and directories that it creates.
 pub(super) const MAX_ENTRIES: u64 = 100_000;
@@ -50,11 +51,7 @@ pub(super) struct Entry {
     /// The declared size of the content. The walk verifies it.
     pub(super) size: u64,
     pub(super) crc: u32,
-    pub(super) method: CompressionMethod,
-    encrypted: bool,
-    offset: u64,
-    packed_size: u64,
-    pub(super) place: ZipArchiveEntryWayfinder,
+    pub(super) record: ZipFileEntry<'static>,
 }
 
 impl Entry {
@@ -73,29 +70,63 @@ impl Entry {
         display_name(&self.name)
     }
 
-    fn read(record: &ZipFileHeaderRecord<'_>) -> Result<Self, ArchiveError> {
-        let name = record.file_path().as_ref().to_vec();
+    /// Refuses entries that no caller can use.
+    fn new(record: ZipFileEntry<'static>, header: CentralHeader) -> Result<Self, ArchiveError> {
+        let CentralHeader { name, system, method, .. } = header;
+        let entry = || display_name(&name);
         let path = SafePath::from_entry(&name)
-            .map_err(|problem| ArchiveError::HostileName { entry: display_name(&name), problem })?;
-        Ok(Self {
-            name,
-            path,
-            mode: record.mode().value(),
-            size: record.uncompressed_size_hint(),
-            crc: record.crc32(),
-            method: record.compression_method(),
-            encrypted: record.flags().is_encrypted() || record.flags().has_strong_encryption(),
-            offset: record.local_header_offset(),
-            packed_size: record.compressed_size_hint(),
-            place: record.wayfinder(),
-        })
+            .map_err(|problem| ArchiveError::HostileName { entry: entry(), problem })?;
+        if record.encrypted() {
+            return Err(ArchiveError::Encrypted { entry: entry() });
+        }
+        if ![CompressionMethod::STORE, CompressionMethod::DEFLATE].contains(&record.compression()) {
+            return Err(ArchiveError::UnsupportedMethod { entry: entry(), method });
+        }
+        let mode = mode(system, record.external_attributes());
+        Ok(Self { name, path, mode, size: record.size(), crc: record.crc32(), record })
+    }
+}
+
+/// The mode of an entry as the tools read it, by the system that made it (APPNOTE 4.4.2).
+fn mode(system: u8, attributes: u32) -> u32 {
+    match system {
+        // Unix and macOS.
+        3 | 19 => attributes >> 16,
+        // DOS and Windows.
+        0 | 10 | 11 | 14 if attributes & DOS_DIRECTORY != 0 => DIRECTORY | 0o777,
+        _ => 0o644,
+    }
+}
+
+/// The fields of a central directory header that `zip` does not give as stored (APPNOTE 4.3.12).
+struct CentralHeader {
+    /// `zip` prefers the name in a Unicode Path field. The tools ignore that field, so `h1` must too.
+    name: Vec<u8>,
+    system: u8,
+    method: u16,
+    /// The size of name, extra fields and comment.
+    variable_size: usize,
+}
+
+impl CentralHeader {
+    const SIGNATURE: [u8; 4] = *b"PK\x01\x02";
+    const FIXED_SIZE: usize = 46;
+
+    fn read(mut reader: impl Read) -> io::Result<Self> {
+        let mut fixed = [0; Self::FIXED_SIZE];
+        reader.read_exact(&mut fixed)?;
+        let field = |at: usize| u16::from_le_bytes([fixed[at], fixed[at + 1]]);
+        let sizes = [28, 30, 32].map(|at| usize::from(field(at)));
+        let mut name = vec![0; sizes[0]];
+        reader.read_exact(&mut name)?;
+        Ok(Self { name, system: fixed[5], method: field(10), variable_size: sizes.iter().sum() })
     }
 }
 
 /// An open archive whose central directory has been read and checked.
 pub(super) struct Archive {
-    pub(super) path: PathBuf,
-    pub(super) zip: ZipArchive<ArchiveBytes>,
+    path: PathBuf,
+    bytes: ArchiveBytes,
     entries: Vec<Entry>,
 }
 
@@ -111,17 +142,13 @@ impl Archive {
 
     /// Reads only the central directory. [`Self::check_arrived`] has to follow.
     pub(super) fn arriving(path: &Path, bytes: ArchiveBytes) -> Result<Self, ArchiveError> {
-        let mut buffer = vec![0; MAX_CENTRAL_DIRECTORY_RECORD_SIZE];
-        let size = bytes.size();
-        let zip = ZipLocator::new().locate_in_reader(bytes, &mut buffer, size);
-        let zip = zip.map_err(|(_, error)| no_zip(path, error))?;
-        let entries = list(path, &zip, &mut buffer)?;
-        Ok(Self { path: path.to_owned(), zip, entries })
+        let entries = list(path, &bytes)?;
+        Ok(Self { path: path.to_owned(), bytes, entries })
     }
 
     /// Waits for the whole archive, and checks what needs all of it.
     pub(super) fn check_arrived(&self) -> Result<(), ArchiveError> {
-        let end = self.zip.get_ref().check_end();
+        let end = self.bytes.check_end();
         end.map_err(|source| ArchiveError::Read { path: self.path.clone(), source })?;
         self.check_headers()
     }
@@ -136,14 +163,23 @@ impl Archive {
         self.entries.iter().map(|entry| entry.size).sum()
     }
 
+    /// The content of an entry as it is stored, which may be compressed.
+    pub(super) fn stored(&self, entry: &Entry) -> Result<impl Read, ArchiveError> {
+        Ok(self.bytes.reader(self.data_start(entry)?).take(entry.record.compressed_size()))
+    }
+
+    /// The offset of an entry's content. Reads its local header the first time.
+    fn data_start(&self, entry: &Entry) -> Result<u64, ArchiveError> {
+        let start = entry.record.get_metadata().data_start(&mut self.bytes.reader(0));
+        start.map_err(|error| no_zip(&self.path, error))
+    }
+
     /// Reads the local headers, and checks that no two entries share bytes.
     fn check_headers(&self) -> Result<(), ArchiveError> {
         let mut ranges = Vec::with_capacity(self.entries.len());
         for entry in &self.entries {
-            let content =
-                self.zip.get_entry(entry.place).map_err(|error| no_zip(&self.path, error))?;
-            let (_, end) = content.compressed_data_range();
-            ranges.push((entry.offset, end, entry));
+            let end = self.data_start(entry)?.saturating_add(entry.record.compressed_size());
+            ranges.push((entry.record.header_start(), end, entry));
         }
         refuse_overlap(ranges)
     }
@@ -153,10 +189,11 @@ impl Archive {
     pub(super) fn check_directory(&self) -> Result<(), ArchiveError> {
         /// Without the name and the extra field.
         const LOCAL_HEADER: u64 = 30;
-        let end = |entry: &Entry| {
-            entry.offset.saturating_add(entry.packed_size).saturating_add(LOCAL_HEADER)
-        };
-        refuse_overlap(self.entries.iter().map(|it| (it.offset, end(it), it)).collect())
+        let ranges = self.entries.iter().map(|entry| {
+            let (start, size) = (entry.record.header_start(), entry.record.compressed_size());
+            (start, start.saturating_add(size).saturating_add(LOCAL_HEADER), entry)
+        });
+        refuse_overlap(ranges.collect())
     }
 }
 
@@ -171,27 +208,32 @@ fn refuse_overlap(mut ranges: Vec<(u64, u64, &Entry)>) -> Result<(), ArchiveErro
     Ok(())
 }
 
+/// Finds the central directory. Like the tools, this assumes that other bytes precede the archive
+/// only if there is no directory at the declared offset.
+///
+/// `ZipArchive` would keep only one of the entries that share a name, but `h1` counts them all.
+fn locate(bytes: &ArchiveBytes) -> ZipResult<ZipIterable<ArchiveReader<'_>>> {
+    let open = |archive_offset| ZipIterable::try_new(bytes.reader(0), Config { archive_offset });
+    open(ArchiveOffset::Known(0)).or_else(|_| open(ArchiveOffset::Detect))
+}
+
 /// Reads the central directory and enforces the limits.
-fn list(
-    path: &Path,
-    zip: &ZipArchive<ArchiveBytes>,
-    buffer: &mut [u8],
-) -> Result<Vec<Entry>, ArchiveError> {
-    let declared = zip.entries_hint();
-    if declared > MAX_ENTRIES {
+fn list(path: &Path, bytes: &ArchiveBytes) -> Result<Vec<Entry>, ArchiveError> {
+    let invalid = |error| no_zip(path, error);
+    let mut zip = locate(bytes).map_err(invalid)?;
+    let declared = zip.len();
+    if declared as u64 > MAX_ENTRIES {
         return Err(ArchiveError::TooManyEntries { limit: MAX_ENTRIES });
     }
-    let (mut entries, mut names, mut content) = (Vec::new(), 0, 0_u64);
-    let mut records = zip.entries(buffer);
-    while let Some(record) = records.next_entry().map_err(|error| no_zip(path, error))? {
-        let entry = Entry::read(&record)?;
-        check_entry(&entry)?;
-        names += entry.name.len();
-        content = content.saturating_add(entry.size);
-        entries.push(entry);
-        if entries.len() as u64 > declared {
-            break;
-        }
+    let (mut entries, mut names, mut content, mut end) = (Vec::new(), 0, 0_u64, None);
+    for record in zip.files().map_err(invalid)? {
+        let record = record.map_err(invalid)?;
+        let start = record.central_header_start();
+        let header = CentralHeader::read(bytes.reader(start)).map_err(|it| invalid(it.into()))?;
+        end = Some(start + (CentralHeader::FIXED_SIZE + header.variable_size) as u64);
+        names += header.variable_size;
+        content = content.saturating_add(record.size());
+        entries.push(Entry::new(record, header)?);
         if names > MAX_NAMES {
             return Err(ArchiveError::TooMuchText { limit: MAX_NAMES });
         }
@@ -199,36 +241,27 @@ fn list(
             return Err(ArchiveError::TooLarge { limit: MAX_CONTENT });
         }
     }
-    let got = entries.len() as u64;
-    if got == declared { Ok(entries) } else { Err(ArchiveError::EntryCount { got, declared }) }
+    // `zip` stops after the declared number of entries, whereas the tools read on.
+    let mut next = [0; 4];
+    if let Some(end) = end {
+        bytes.reader(end).read_exact(&mut next).map_err(|error| invalid(error.into()))?;
+    }
+    if next == CentralHeader::SIGNATURE {
+        return Err(ArchiveError::HiddenEntries { declared });
+    }
+    Ok(entries)
 }
 
-/// Refuses entries that no caller can use.
-fn check_entry(entry: &Entry) -> Result<(), ArchiveError> {
-    if entry.encrypted {
-        return Err(ArchiveError::Encrypted { entry: entry.display() });
-    }
-    if !matches!(entry.method, CompressionMethod::STORE | CompressionMethod::DEFLATE) {
-        return Err(ArchiveError::UnsupportedMethod {
-            entry: entry.display(),
-            method: entry.method.as_u16(),
-        });
-    }
-    Ok(())
-}
-
-/// Separates I/O errors from errors in the archive.
-pub(super) fn no_zip(path: &Path, error: rawzip::Error) -> ArchiveError {
+/// Separates errors of the operating system from errors in the archive.
+fn no_zip(path: &Path, error: ZipError) -> ArchiveError {
     let path = path.to_owned();
-    let kind = error.into_kind();
-    let no_zip = |source| ArchiveError::NoZip { path: path.clone(), source };
-    let ErrorKind::IO(source) = kind else {
-        return no_zip(rawzip::Error::from(kind).into());
-    };
-    if source.kind() == io::ErrorKind::UnexpectedEof {
-        return no_zip(source.into());
+    if let ZipError::Io(source) = error {
+        return match source.raw_os_error() {
+            Some(_) => ArchiveError::Read { path, source },
+            None => ArchiveError::NoZip { path, source: source.into() },
+        };
     }
-    ArchiveError::Read { path, source }
+    ArchiveError::NoZip { path, source: error.into() }
 }
 
 /// Escapes a name from an archive for messages and cuts it after 100 characters.

@@ -18,14 +18,14 @@ pub enum ArchiveError {
     /// Also an archive that is truncated or contradicts itself.
     #[error("the archive is not a valid zip file")]
     NoZip { path: PathBuf, source: Box<dyn std::error::Error + Send + Sync> },
-    #[error("the archive has {got} entries but declares {declared}")]
-    EntryCount { got: u64, declared: u64 },
+    #[error("the archive has more entries than the {declared} that it declares")]
+    HiddenEntries { declared: usize },
     #[error("the archive is empty")]
     Empty,
     /// Also counts the parent directories of the entries.
     #[error("the archive has more than {limit} files and directories")]
     TooManyEntries { limit: u64 },
-    #[error("the entry names of the archive exceed {limit} bytes in total")]
+    #[error("the entry names and comments of the archive exceed {limit} bytes in total")]
     TooMuchText { limit: usize },
     #[error("the archive declares more than {limit} bytes of content")]
     TooLarge { limit: u64 },
@@ -62,7 +62,7 @@ impl Failure for ArchiveError {
             }
             Self::DestinationNotEmpty { .. } => ExitCode::Local.into(),
             Self::NoZip { .. }
-            | Self::EntryCount { .. }
+            | Self::HiddenEntries { .. }
             | Self::Empty
             | Self::TooManyEntries { .. }
             | Self::TooMuchText { .. }

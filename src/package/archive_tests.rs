@@ -19,6 +19,8 @@ const PLUGIN: &str = "terraform-provider-net_v1.0.0";
 struct Forged {
     name: Vec<u8>,
     local_name: Vec<u8>,
+    /// The extra fields in the central directory.
+    extra: Vec<u8>,
     content: Vec<u8>,
     declared: u32,
     crc: u32,
@@ -35,6 +37,7 @@ fn entry(name: impl AsRef<[u8]>, content: &[u8]) -> Forged {
     Forged {
         name: name.as_ref().to_vec(),
         local_name: name.as_ref().to_vec(),
+        extra: Vec::new(),
         content: content.to_vec(),
         declared: u32::try_from(content.len()).unwrap(),
         crc: crc.sum(),
@@ -75,7 +78,6 @@ impl Forged {
             bytes.extend(field.to_le_bytes());
         }
         bytes.extend(u16::try_from(name.len()).unwrap().to_le_bytes());
-        bytes.extend([0, 0]);
         bytes
     }
 }
@@ -88,17 +90,20 @@ fn bytes(entries: &[Forged], count: Option<u16>) -> Vec<u8> {
         if entry.shares.is_none() {
             bytes.extend(b"PK\x03\x04");
             bytes.extend(entry.common(&entry.local_name));
+            bytes.extend([0, 0]);
             bytes.extend(&entry.local_name);
             bytes.extend(&entry.content);
         }
         directory.extend(b"PK\x01\x02\x14\x03");
         directory.extend(entry.common(&entry.name));
+        directory.extend(u16::try_from(entry.extra.len()).unwrap().to_le_bytes());
         directory.extend([0; 6]);
         directory.extend((entry.mode << 16).to_le_bytes());
         directory.extend(offset.to_le_bytes());
         directory.extend(&entry.name);
+        directory.extend(&entry.extra);
     }
-    let count = count.unwrap_or(u16::try_from(entries.len()).unwrap());
+    let count = count.unwrap_or_else(|| u16::try_from(entries.len()).unwrap());
     let (start, length) =
         (u32::try_from(bytes.len()).unwrap(), u32::try_from(directory.len()).unwrap());
     bytes.extend(directory);
@@ -349,6 +354,26 @@ fn name_in_the_local_header_is_ignored() {
 }
 
 #[test]
+fn name_in_a_unicode_path_field_is_ignored() {
+    let plain = entry("a", b"x");
+    // The field applies if it has the checksum of the name.
+    let field = [&b"up\x06\0\x01"[..], &entry("", b"a").crc.to_le_bytes(), b"b"].concat();
+    let renamed = entry("a", b"x").with(|file| file.extra = field);
+    let unpacked = |file| Packed::of(&[plugin(), file]).unpack().unwrap();
+    assert_eq!(unpacked(renamed), unpacked(plain));
+}
+
+#[test]
+fn directory_at_the_declared_offset_wins_over_the_one_before_the_end_record() {
+    let [mut first, second] = ["a", "b"].map(|name| bytes(&[plugin(), entry(name, b"x")], None));
+    let expected = Packed::new(&first).unpack().unwrap();
+    first.truncate(first.len() - 22);
+    assert_eq!(Packed::new(&[first, second.clone()].concat()).unpack().unwrap(), expected);
+    let prefixed = Packed::new(&[b"#!/bin/sh\n", &second[..]].concat());
+    assert_eq!(prefixed.unpack().unwrap(), Packed::new(&second).unpack().unwrap());
+}
+
+#[test]
 fn local_header_with_other_sizes_and_method_changes_nothing() {
     let mut bytes = bytes(&[plugin().deflated(), entry("LICENSE", b"free")], None);
     let sound = Packed::new(&bytes).unpack().unwrap();
@@ -394,9 +419,10 @@ fn refuses_floods_of_entries_and_names() {
     assert!(matches!(Packed::of(&names).refusal(), ArchiveError::TooMuchText { .. }));
 
     // The zip64 end record, which counts in 64 bits, precedes the usual one.
-    let mut flood = bytes(&[plugin()], None);
+    let entries: Vec<Forged> = (0..100_001).map(|_| entry("a", b"")).collect();
+    let mut flood = bytes(&entries, Some(u16::MAX));
     let end = flood.split_off(flood.len() - 22);
-    let (start, length) = (flood.len() as u64, 46 + PLUGIN.len() as u64);
+    let (start, length) = (flood.len() as u64, 47 * 100_001);
     flood.extend([&b"PK\x06\x06"[..], &44_u64.to_le_bytes(), &[45, 0, 45, 0], &[0; 8]].concat());
     for field in [100_001, 100_001, length, start - length] {
         flood.extend(u64::to_le_bytes(field));
@@ -416,11 +442,9 @@ fn refuses_few_names_with_many_directories_on_their_way() {
 
 #[test]
 fn refuses_a_directory_with_hidden_or_missing_entries() {
-    for count in [1, 3] {
-        let packed = Packed::new(&bytes(&[plugin(), entry("a", b"x")], Some(count)));
-        let refusal = packed.refusal();
-        assert!(matches!(refusal, ArchiveError::EntryCount { got: 2, .. }), "{count}: {refusal}");
-    }
+    let refusal = |count| Packed::new(&bytes(&[plugin(), entry("a", b"x")], Some(count))).refusal();
+    assert!(matches!(refusal(1), ArchiveError::HiddenEntries { declared: 1 }));
+    assert!(matches!(refusal(3), ArchiveError::NoZip { .. }));
 }
 
 #[test]

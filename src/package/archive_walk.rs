@@ -4,13 +4,13 @@ use std::io::{self, Read, Write};
 use std::path::PathBuf;
 
 use flate2::bufread::DeflateDecoder;
-use rawzip::CompressionMethod;
 use sha2::{Digest as _, Sha256};
+use zip::CompressionMethod;
 
 use crate::disk::{AlignedReader, ReadBuffer};
 use crate::hash::Sha256Digest;
 
-use super::archive::{Archive, Entry, no_zip};
+use super::archive::{Archive, Entry};
 use super::archive_error::ArchiveError;
 use super::content_sink::ContentSink;
 
@@ -74,26 +74,19 @@ impl Archive {
     }
 
     /// Passes the decompressed content of an entry to `read`.
+    ///
+    /// `zip` could inflate it, but only 8 KiB of input at a time.
     fn read_content<T>(
         &self,
         entry: &Entry,
         read: impl FnOnce(&mut dyn Read) -> Result<T, ArchiveError>,
     ) -> Result<T, ArchiveError> {
-        let stored = self.zip.get_entry(entry.place).map_err(|error| no_zip(&self.path, error))?;
-        let mut stored = stored.reader();
-        match entry.method {
-            CompressionMethod::STORE => read(&mut stored),
-            CompressionMethod::DEFLATE => {
-                let capacity = usize::try_from(entry.place.compressed_size_hint())
-                    .unwrap_or(BUFFER)
-                    .clamp(1, BUFFER);
-                read(&mut DeflateDecoder::new(AlignedReader::new(stored, capacity)))
-            }
-            other => Err(ArchiveError::UnsupportedMethod {
-                entry: entry.display(),
-                method: other.as_u16(),
-            }),
+        let mut stored = self.stored(entry)?;
+        if entry.record.compression() == CompressionMethod::STORE {
+            return read(&mut stored);
         }
+        let size = usize::try_from(entry.record.compressed_size()).unwrap_or(BUFFER);
+        read(&mut DeflateDecoder::new(AlignedReader::new(stored, size.clamp(1, BUFFER))))
     }
 }
 

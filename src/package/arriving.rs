@@ -11,7 +11,7 @@
 //! - anything odd in the archive: reading fails, and the complete file is judged as always.
 
 use std::fs::{self, File};
-use std::io::{self, Read as _};
+use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -19,7 +19,6 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use bytes::Bytes;
-use rawzip::{FileReader, ReaderAt};
 
 use crate::disk::TempDir;
 
@@ -113,7 +112,7 @@ impl ArrivedContents {
 /// The bytes of an archive, which may still have to arrive.
 #[derive(Debug)]
 pub(super) struct ArchiveBytes {
-    file: FileReader,
+    file: File,
     size: u64,
     /// The last bytes, if the file may lack them, and the rest of the download.
     arriving: Option<(Bytes, Arrival)>,
@@ -122,18 +121,19 @@ pub(super) struct ArchiveBytes {
 impl ArchiveBytes {
     pub(super) fn complete(file: File) -> io::Result<Self> {
         let size = file.metadata()?.len();
-        Ok(Self { file: file.into(), size, arriving: None })
+        Ok(Self { file, size, arriving: None })
     }
 
     fn of(archive: ArrivingArchive) -> Result<Self, ArchiveError> {
         let file = File::open(&archive.path)
             .map_err(|source| ArchiveError::Read { path: archive.path, source })?;
         let arriving = Some((archive.end, archive.arrival));
-        Ok(Self { file: file.into(), size: archive.total, arriving })
+        Ok(Self { file, size: archive.total, arriving })
     }
 
-    pub(super) fn size(&self) -> u64 {
-        self.size
+    /// A reader that starts at `position`.
+    pub(super) fn reader(&self, position: u64) -> ArchiveReader<'_> {
+        ArchiveReader { bytes: self, position }
     }
 
     /// Waits for the end of the file, and compares it with what arrived first.
@@ -152,7 +152,7 @@ impl ArchiveBytes {
         while !arrival.0.is_over.load(Ordering::Acquire) {
             // The last bytes may arrive between the two.
             let is_complete = arrival.0.is_complete.load(Ordering::Acquire);
-            let count = self.file.read_at(buffer, offset)?;
+            let count = read_at(&self.file, buffer, offset)?;
             if count > 0 || buffer.is_empty() {
                 return Ok(count);
             }
@@ -163,16 +163,14 @@ impl ArchiveBytes {
         }
         Err(io::Error::other("the download has ended"))
     }
-}
 
-impl ReaderAt for ArchiveBytes {
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
-        let Some((end, arrival)) = &self.arriving else {
-            return self.file.read_at(buffer, offset);
-        };
         if offset >= self.size {
             return Ok(0);
         }
+        let Some((end, arrival)) = &self.arriving else {
+            return read_at(&self.file, buffer, offset);
+        };
         let start = self.size - end.len() as u64;
         let Some(skipped) = offset.checked_sub(start) else {
             return self.read_arrived(buffer, offset, arrival);
@@ -180,4 +178,42 @@ impl ReaderAt for ArchiveBytes {
         let rest = usize::try_from(skipped).ok().and_then(|skipped| end.get(skipped..));
         rest.unwrap_or_default().read(buffer)
     }
+}
+
+/// A cursor over [`ArchiveBytes`]. Reading blocks until the bytes have arrived.
+#[derive(Debug)]
+pub(super) struct ArchiveReader<'a> {
+    bytes: &'a ArchiveBytes,
+    position: u64,
+}
+
+impl Read for ArchiveReader<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let count = self.bytes.read_at(buffer, self.position)?;
+        self.position += count as u64;
+        Ok(count)
+    }
+}
+
+impl Seek for ArchiveReader<'_> {
+    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+        let position = match to {
+            SeekFrom::Start(offset) => Some(offset),
+            SeekFrom::End(offset) => self.bytes.size.checked_add_signed(offset),
+            SeekFrom::Current(offset) => self.position.checked_add_signed(offset),
+        };
+        self.position = position.ok_or(io::ErrorKind::InvalidInput)?;
+        Ok(self.position)
+    }
+}
+
+#[cfg(unix)]
+fn read_at(file: &File, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
+    std::os::unix::fs::FileExt::read_at(file, buffer, offset)
+}
+
+#[cfg(not(unix))]
+fn read_at(mut file: &File, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
+    file.seek(SeekFrom::Start(offset))?;
+    file.read(buffer)
 }

@@ -4,7 +4,7 @@
 //! A package enters as a [`FetchedPackage`] and leaves [`authenticate`] as a [`VerifiedPackage`];
 //! stores accept nothing else. A package from a cache enters as an [`ArchiveClaim`]. All functions
 //! are synchronous and read whole packages, so call them on the blocking pool. Only this module
-//! uses the `pgp`, `rawzip` and `tar` crates; it exposes none of their types. Module archives,
+//! uses the `pgp`, `zip` and `tar` crates; it exposes none of their types. Module archives,
 //! which are never signed, are unpacked by [`unpack_module`].
 
 mod archive;

@@ -35,7 +35,7 @@ const PLANTED: &[(&str, &str, &str)] = &[
     ("src/registry/a.rs", "fn f(x: reqwest::Url) {}", "only `src/http/` names `reqwest`"),
     ("src/store/a.rs", "use zip::ZipArchive;", "only `src/package/` names `zip`"),
     ("src/store/a.rs", "use pgp::composed;", "only `src/package/` names `pgp`"),
-    ("src/store/a.rs", "use rawzip;", "only `src/package/` names `rawzip`"),
+    ("src/store/a.rs", "use zip;", "only `src/package/` names `zip`"),
     ("src/ops/a.rs", "#[derive(clap::Args)]\nstruct A;", "only `src/commands/` names `clap`"),
     ("src/ops/a.rs", "use indicatif::ProgressBar;", "only `src/ui/` names `indicatif`"),
     ("src/auth/a.rs", "fn f() { std::env::var(\"HOME\"); }", "reads environment variables"),

@@ -26,11 +26,10 @@ impl fmt::Display for Violation {
 }
 
 /// A dependency, and the only directory whose files may name it.
-const HIDDEN: [(&str, &str); 9] = [
+const HIDDEN: [(&str, &str); 8] = [
     ("reqwest", "src/http/"),
     ("pgp", "src/package/"),
     ("zip", "src/package/"),
-    ("rawzip", "src/package/"),
     ("clap", "src/commands/"),
     ("indicatif", "src/ui/"),
     ("rpassword", "src/ui/"),

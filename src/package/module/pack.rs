@@ -10,22 +10,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io::{self, Seek, Write};
 use std::path::{Path, PathBuf};
 
-use flate2::Compression;
-use flate2::write::DeflateEncoder;
-use rawzip::time::UtcDateTime;
-use rawzip::{CompressionMethod, ZipArchiveWriter};
+use zip::result::ZipError;
+use zip::write::SimpleFileOptions;
+use zip::{CompressionMethod, DateTime, System, ZIP64_BYTES_THR, ZipWriter};
 
 use crate::address::passes_git;
 use crate::disk::{self, DiskError, SafePath, open_file};
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::package::ModuleLimits;
-
-/// The earliest date in zip archives, 1980-01-01. Using it for all files keeps archives
-/// reproducible.
-const MADE_AT: i64 = 315_532_800;
 
 /// Why a directory cannot be packed.
 #[derive(Debug, thiserror::Error)]
@@ -68,39 +63,59 @@ pub fn pack_module(
     if search.files.is_empty() {
         return Err(ModulePackError::Empty);
     }
-    let mut archive = ZipArchiveWriter::new(io::BufWriter::new(out));
+    let mut out = DeferredErrors { writer: io::BufWriter::new(out), result: Ok(()) };
+    let mut archive = ZipWriter::new_stream(&mut out);
     for (name, path) in &search.files {
         add(&mut archive, name, path)?;
     }
-    let mut buffered = archive.finish().map_err(unwritable)?;
-    buffered.flush().map_err(ModulePackError::Write)?;
+    archive.finish().map_err(unwritable)?;
+    out.result.and_then(|()| out.writer.flush()).map_err(ModulePackError::Write)?;
     Ok(search.left_out)
 }
 
-fn add<W: Write>(
-    archive: &mut ZipArchiveWriter<W>,
+fn add<W: Write + Seek>(
+    archive: &mut ZipWriter<W>,
     name: &str,
     path: &Path,
 ) -> Result<(), ModulePackError> {
     let mut file = open_file(path).map_err(DiskError::on("open", path))?;
     let mode = if is_executable(file.get_ref()) { 0o755 } else { 0o644 };
-    let entry = archive
-        .new_file(name)
-        .compression_method(CompressionMethod::DEFLATE)
-        .last_modified(UtcDateTime::from_unix(MADE_AT))
-        .unix_permissions(0o100_000 | mode);
-    let (mut entry, config) = entry.start().map_err(unwritable)?;
-    let encoder = DeflateEncoder::new(&mut entry, Compression::default());
-    let mut content = config.wrap(encoder);
-    io::copy(&mut file, &mut content).map_err(ModulePackError::Write)?;
-    let (encoder, descriptor) = content.finish().map_err(unwritable)?;
-    encoder.finish().map_err(ModulePackError::Write)?;
-    entry.finish(descriptor).map_err(unwritable)?;
+    let size = file.get_ref().metadata().map_err(DiskError::on("read", path))?.len();
+    // A fixed date (1980-01-01) and system keep the archive reproducible.
+    let options = SimpleFileOptions::default()
+        .compression_method(CompressionMethod::Deflated)
+        .last_modified_time(DateTime::default())
+        .system(System::Unix)
+        .unix_permissions(mode)
+        // Deflate can make a file larger.
+        .large_file(size > ZIP64_BYTES_THR / 2);
+    archive.start_file(name, options).map_err(unwritable)?;
+    io::copy(&mut file, archive).map_err(ModulePackError::Write)?;
     Ok(())
 }
 
-fn unwritable(error: rawzip::Error) -> ModulePackError {
-    ModulePackError::Write(io::Error::other(error))
+fn unwritable(error: ZipError) -> ModulePackError {
+    ModulePackError::Write(error.into())
+}
+
+/// Keeps the first write error for later and discards the rest of the output, because a
+/// [`ZipWriter`] that cannot write prints to standard error when it is dropped.
+struct DeferredErrors<W> {
+    writer: W,
+    result: io::Result<()>,
+}
+
+impl<W: Write> Write for DeferredErrors<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.result.is_ok() {
+            self.result = self.writer.write_all(bytes);
+        }
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
 }
 
 /// Collects the files of a module.
@@ -188,7 +203,7 @@ fn resolved(dir: &Path) -> Result<PathBuf, DiskError> {
 
 fn archivable(name: &str, path: &Path) -> Result<String, ModulePackError> {
     let is_plain = path.file_name().and_then(|name| name.to_str()) == Some(name);
-    // The zip writer takes only UTF-8, and turns backslashes into slashes.
+    // The zip writer takes only UTF-8, and Windows reads a backslash as a separator.
     if !is_plain || name.contains('\\') || SafePath::from_entry(name.as_bytes()).is_err() {
         return Err(ModulePackError::Name(name.escape_debug().to_string()));
     }
@@ -250,6 +265,12 @@ mod tests {
         assert_eq!(bytes(first.path()), bytes(second.path()));
         fs::write(second.path().join("main.tf"), "# other").unwrap();
         assert_ne!(bytes(first.path()), bytes(second.path()));
+    }
+
+    #[test]
+    fn failed_write_is_reported() {
+        let result = pack_module(module().path(), &mut [0; 10][..], ModuleLimits::default());
+        assert!(matches!(result, Err(ModulePackError::Write(_))));
     }
 
     #[test]
