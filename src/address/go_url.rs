@@ -3,6 +3,23 @@
 //! That library decides whether a module source "is a URL", and it accepts more than others do:
 //! `c:/foo` has the scheme `c`. So its rules are followed here instead of using a web URL parser.
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
+
+/// Everything but the unreserved characters of RFC 3986.
+const COMPONENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
+
+/// What the tools escape in a path.
+const PATH: &AsciiSet = &COMPONENT
+    .remove(b'$')
+    .remove(b'&')
+    .remove(b'+')
+    .remove(b',')
+    .remove(b'/')
+    .remove(b':')
+    .remove(b';')
+    .remove(b'=')
+    .remove(b'@');
+
 /// The lower-case scheme of `text`, if the tools treat it as a URL that has one.
 pub(super) fn scheme(text: &str) -> Option<String> {
     if text.bytes().any(|byte| byte < b' ' || byte == 0x7f) {
@@ -44,28 +61,28 @@ fn is_host(host: &str) -> bool {
 }
 
 fn is_escaped_well(text: &str) -> bool {
-    unescape(text).is_some()
+    let is_hex = |digits: &[u8]| digits.iter().all(u8::is_ascii_hexdigit);
+    text.split('%').skip(1).all(|rest| rest.as_bytes().get(..2).is_some_and(is_hex))
 }
 
 /// Decodes percent escapes, or returns `None` if one is malformed.
 pub fn unescape(text: &str) -> Option<Vec<u8>> {
-    let mut bytes = text.bytes();
-    let mut decoded = Vec::with_capacity(text.len());
-    while let Some(byte) = bytes.next() {
-        if byte != b'%' {
-            decoded.push(byte);
-            continue;
-        }
-        let mut digit = || char::from(bytes.next()?).to_digit(16);
-        let value = digit()? * 16 + digit()?;
-        decoded.push(u8::try_from(value).ok()?);
-    }
-    Some(decoded)
+    is_escaped_well(text).then(|| percent_decode_str(text).collect())
+}
+
+/// Encodes everything but letters, digits and `-_.~`.
+pub fn escape_component(bytes: &[u8]) -> String {
+    percent_encode(bytes, COMPONENT).to_string()
+}
+
+/// Encodes a key or value of a query. Spaces become `+`.
+pub fn escape_query(text: &str) -> String {
+    escape_component(text.as_bytes()).replace("%20", "+")
 }
 
 /// Encodes a decoded path.
 pub(super) fn escape_path(path: &[u8]) -> String {
-    escape(path, b"-_.~$&+,/:;=@")
+    percent_encode(path, PATH).to_string()
 }
 
 /// Sorts a query by key, keeping the order of equal keys, and encodes it again. Returns `None` if
@@ -99,23 +116,9 @@ pub fn query_pairs(query: &str) -> Option<Vec<(String, String)>> {
 }
 
 pub fn encode_pairs(pairs: &[(String, String)]) -> String {
-    let encode = |text: &str| escape(text.as_bytes(), b"-_.~ ").replace(' ', "+");
-    let pairs: Vec<String> =
-        pairs.iter().map(|(key, value)| format!("{}={}", encode(key), encode(value))).collect();
-    pairs.join("&")
-}
-
-fn escape(bytes: &[u8], kept: &[u8]) -> String {
-    let mut text = String::with_capacity(bytes.len());
-    for &byte in bytes {
-        if byte.is_ascii_alphanumeric() || kept.contains(&byte) {
-            text.push(char::from(byte));
-        } else {
-            text.push('%');
-            text.extend(format!("{byte:02X}").chars());
-        }
-    }
-    text
+    let encode =
+        |(key, value): &(String, String)| format!("{}={}", escape_query(key), escape_query(value));
+    pairs.iter().map(encode).collect::<Vec<_>>().join("&")
 }
 
 #[cfg(test)]

@@ -32,7 +32,9 @@ mod tool;
 pub use call_key::{CallKey, CallKeyError, identifier_length, is_identifier};
 pub use dir_pattern::DirPattern;
 pub use git_name::{passes_git, plain_name};
-pub use go_url::{encode_pairs, query_pairs, sorted_query, split_query, unescape};
+pub use go_url::{
+    encode_pairs, escape_component, escape_query, query_pairs, sorted_query, split_query, unescape,
+};
 pub use hostname::{Hostname, HostnameError};
 pub use module_addr::ModuleAddr;
 pub use module_pattern::ModulePattern;

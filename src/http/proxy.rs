@@ -1,9 +1,8 @@
 //! Chooses the proxy for a request as Go does, from `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`.
 
 use url::Url;
-use url::form_urlencoded::byte_serialize;
 
-use crate::address::unescape;
+use crate::address::{escape_component, unescape};
 use crate::document::is_loopback;
 use crate::http::NoProxy;
 use crate::secret::Secret;
@@ -60,8 +59,7 @@ impl ProxyUrl {
 
 /// Escapes all special characters, and keeps the escapes that `text` already has.
 fn escaped(text: &str) -> String {
-    let bytes = unescape(text).unwrap_or_else(|| text.into());
-    byte_serialize(&bytes).collect::<String>().replace('+', "%20")
+    escape_component(&unescape(text).unwrap_or_else(|| text.into()))
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use sha2::{Digest, Sha256, Sha512};
 
 use super::arguments::{Arguments, Outcome};
 use super::table::Function;
+use crate::address::escape_query;
 use crate::config::values::problem::ValueProblem;
 use crate::config::values::value::Value;
 use crate::document::{JsonTree, quoted_as_go};
@@ -31,7 +32,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ("sha1", 1..=1, |it| Ok(hex(&Sha1::digest(&*it.text(0)?)))),
     ("sha256", 1..=1, |it| Ok(hex(&Sha256::digest(&*it.text(0)?)))),
     ("sha512", 1..=1, |it| Ok(hex(&Sha512::digest(&*it.text(0)?)))),
-    ("urlencode", 1..=1, |it| Ok(urlencoded(&it.text(0)?).into())),
+    ("urlencode", 1..=1, |it| Ok(escape_query(&it.text(0)?).into())),
 ];
 
 /// Bytes as text. The tools have no other type for them.
@@ -47,23 +48,6 @@ pub(super) fn hex(bytes: &[u8]) -> Value {
         let _ = write!(text, "{byte:02x}");
     }
     text.into()
-}
-
-/// Encodes text for a query. Spaces become `+`.
-fn urlencoded(text: &str) -> String {
-    let mut encoded = String::with_capacity(text.len());
-    for byte in text.bytes() {
-        match byte {
-            b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' | b'-' | b'_' | b'.' | b'~' => {
-                encoded.push(char::from(byte));
-            }
-            b' ' => encoded.push('+'),
-            byte => {
-                let _ = write!(encoded, "%{byte:02X}");
-            }
-        }
-    }
-    encoded
 }
 
 /// Charges six times the length of the text, because values take more memory than their JSON.
