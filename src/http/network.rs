@@ -3,11 +3,10 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 
+use ipnet::{IpNet, Ipv4Net, Ipv6Net};
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use tokio::net::lookup_host;
 use url::{Host, Url};
-
-use super::no_proxy::same_network;
 
 /// The addresses of the host of `url`. Empty if it cannot be resolved.
 pub(super) async fn addresses(url: &Url) -> Vec<IpAddr> {
@@ -31,39 +30,47 @@ fn is_localhost(name: &str) -> bool {
 
 /// IPv4 networks that are not public: those in IANA's special-purpose registry, and one address of
 /// Azure.
-const INNER_V4: [(Ipv4Addr, u8); 15] = [
-    (Ipv4Addr::UNSPECIFIED, 8),            // this network
-    (Ipv4Addr::new(10, 0, 0, 0), 8),       // private
-    (Ipv4Addr::new(100, 64, 0, 0), 10),    // carrier-grade NAT
-    (Ipv4Addr::new(127, 0, 0, 0), 8),      // loopback
-    (Ipv4Addr::new(168, 63, 129, 16), 32), // Azure's service for its virtual machines
-    (Ipv4Addr::new(169, 254, 0, 0), 16),   // link-local
-    (Ipv4Addr::new(172, 16, 0, 0), 12),    // private
-    (Ipv4Addr::new(192, 0, 0, 0), 24),     // protocol assignments
-    (Ipv4Addr::new(192, 0, 2, 0), 24),     // documentation
-    (Ipv4Addr::new(192, 88, 99, 0), 24),   // 6to4 relays
-    (Ipv4Addr::new(192, 168, 0, 0), 16),   // private
-    (Ipv4Addr::new(198, 18, 0, 0), 15),    // benchmarking
-    (Ipv4Addr::new(198, 51, 100, 0), 24),  // documentation
-    (Ipv4Addr::new(203, 0, 113, 0), 24),   // documentation
-    (Ipv4Addr::new(224, 0, 0, 0), 3),      // multicast and reserved
+const INNER_V4: [Ipv4Net; 15] = [
+    v4([0, 0, 0, 0], 8),        // this network
+    v4([10, 0, 0, 0], 8),       // private
+    v4([100, 64, 0, 0], 10),    // carrier-grade NAT
+    v4([127, 0, 0, 0], 8),      // loopback
+    v4([168, 63, 129, 16], 32), // Azure's service for its virtual machines
+    v4([169, 254, 0, 0], 16),   // link-local
+    v4([172, 16, 0, 0], 12),    // private
+    v4([192, 0, 0, 0], 24),     // protocol assignments
+    v4([192, 0, 2, 0], 24),     // documentation
+    v4([192, 88, 99, 0], 24),   // 6to4 relays
+    v4([192, 168, 0, 0], 16),   // private
+    v4([198, 18, 0, 0], 15),    // benchmarking
+    v4([198, 51, 100, 0], 24),  // documentation
+    v4([203, 0, 113, 0], 24),   // documentation
+    v4([224, 0, 0, 0], 3),      // multicast and reserved
 ];
 
 /// All public IPv6 addresses, except those in [`INNER_V6`].
-const PUBLIC_V6: (Ipv6Addr, u8) = (Ipv6Addr::new(0x2000, 0, 0, 0, 0, 0, 0, 0), 3);
+const PUBLIC_V6: Ipv6Net = v6([0x2000, 0], 3);
 
-const INNER_V6: [(Ipv6Addr, u8); 3] = [
-    (Ipv6Addr::new(0x2001, 0, 0, 0, 0, 0, 0, 0), 23), // protocol assignments, Teredo
-    (Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 0), 32), // documentation
-    (Ipv6Addr::new(0x3fff, 0, 0, 0, 0, 0, 0, 0), 20), // documentation
+const INNER_V6: [Ipv6Net; 3] = [
+    v6([0x2001, 0], 23),     // protocol assignments, Teredo
+    v6([0x2001, 0xdb8], 32), // documentation
+    v6([0x3fff, 0], 20),     // documentation
 ];
+
+const fn v4([a, b, c, d]: [u8; 4], prefix: u8) -> Ipv4Net {
+    Ipv4Net::new_assert(Ipv4Addr::new(a, b, c, d), prefix)
+}
+
+const fn v6([first, second]: [u16; 2], prefix: u8) -> Ipv6Net {
+    Ipv6Net::new_assert(Ipv6Addr::new(first, second, 0, 0, 0, 0, 0, 0), prefix)
+}
 
 pub(super) fn is_inner_address(address: &IpAddr) -> bool {
     let address = meant(*address);
     let is_special = match address {
-        IpAddr::V4(address) => INNER_V4.iter().any(|inner| is_in(address, *inner)),
+        IpAddr::V4(address) => INNER_V4.iter().any(|inner| inner.contains(&address)),
         IpAddr::V6(address) => {
-            !is_in(address, PUBLIC_V6) || INNER_V6.iter().any(|inner| is_in(address, *inner))
+            !PUBLIC_V6.contains(&address) || INNER_V6.iter().any(|inner| inner.contains(&address))
         }
     };
     is_special || own_address_towards(address).is_ok_and(|own| is_neighbour(own, address))
@@ -84,10 +91,6 @@ fn meant(address: IpAddr) -> IpAddr {
     }
 }
 
-fn is_in<A: Into<IpAddr>>(address: A, (network, bits): (A, u8)) -> bool {
-    same_network(network.into(), address.into(), bits)
-}
-
 /// The address of this machine that `address` would see. Connecting a UDP socket sends nothing.
 fn own_address_towards(address: IpAddr) -> std::io::Result<IpAddr> {
     let any: IpAddr = match address {
@@ -101,7 +104,7 @@ fn own_address_towards(address: IpAddr) -> std::io::Result<IpAddr> {
 
 /// Whether `address` is this machine, which has the address `own`, or is in the same small network.
 fn is_neighbour(own: IpAddr, address: IpAddr) -> bool {
-    same_network(own, address, if own.is_ipv4() { 24 } else { 64 })
+    IpNet::new_assert(own, if own.is_ipv4() { 24 } else { 64 }).contains(&address)
 }
 
 /// Resolves names, but fails if any address is not public. This way, a name cannot resolve to

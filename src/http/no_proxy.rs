@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use ipnet::IpNet;
 use url::{Host, Url};
 
 /// The value of `NO_PROXY`. Invalid entries are ignored.
@@ -23,7 +24,7 @@ enum Pattern {
     /// `.example.com` and `*.example.com`: only subdomains. Stored with the leading dot.
     Below(String),
     /// A single address, or a network if the prefix is shorter than the address.
-    Network(IpAddr, u8),
+    Network(IpNet),
 }
 
 impl NoProxy {
@@ -65,9 +66,8 @@ fn address(text: &str) -> Option<Pattern> {
     };
     let text = text.strip_prefix('[').and_then(|it| it.strip_suffix(']')).unwrap_or(text);
     let address: IpAddr = text.parse().ok()?;
-    let all = if address.is_ipv4() { 32 } else { 128 };
-    let bits = bits.unwrap_or(all);
-    (bits <= all).then_some(Pattern::Network(address, bits))
+    let network = bits.map_or(Ok(address.into()), |bits| IpNet::new(address, bits));
+    network.ok().map(Pattern::Network)
 }
 
 fn name(text: &str) -> Option<Pattern> {
@@ -89,29 +89,12 @@ impl Pattern {
                 rest.is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
             }
             (Self::Below(domain), Host::Domain(host)) => host.ends_with(domain.as_str()),
-            (Self::Network(network, bits), Host::Ipv4(host)) => {
-                same_network(*network, IpAddr::V4(*host), *bits)
-            }
-            (Self::Network(network, bits), Host::Ipv6(host)) => {
-                same_network(*network, IpAddr::V6(*host), *bits)
-            }
+            (Self::Network(network), Host::Ipv4(host)) => network.contains(&IpAddr::V4(*host)),
+            (Self::Network(network), Host::Ipv6(host)) => network.contains(&IpAddr::V6(*host)),
             (Self::Domain(_) | Self::Below(_), Host::Ipv4(_) | Host::Ipv6(_))
             | (Self::Network(..), Host::Domain(_)) => false,
         }
     }
-}
-
-/// Whether the first `bits` bits of both addresses are the same.
-pub(super) fn same_network(one: IpAddr, other: IpAddr, bits: u8) -> bool {
-    let (one, other, all) = match (one, other) {
-        (IpAddr::V4(one), IpAddr::V4(other)) => {
-            (u128::from(one.to_bits()), u128::from(other.to_bits()), 32)
-        }
-        (IpAddr::V6(one), IpAddr::V6(other)) => (one.to_bits(), other.to_bits(), 128),
-        (IpAddr::V4(_), IpAddr::V6(_)) | (IpAddr::V6(_), IpAddr::V4(_)) => return false,
-    };
-    let differing = one ^ other;
-    differing.checked_shr(all - u32::from(bits)).unwrap_or(0) == 0
 }
 
 #[cfg(test)]
