@@ -1,87 +1,76 @@
 //! Opens the login page in a browser (facts/login 2.4).
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 use url::Url;
 
 use crate::config::{Environment, environment};
 
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Browser {
-    program: PathBuf,
-    args: Vec<String>,
-}
-
-/// Programs that start the user's browser, in the same order as in the tools. `www-browser` is left
-/// out because it is often a text browser, which would need the terminal.
-const LAUNCHERS: [&str; 3] = ["xdg-open", "x-www-browser", "wslview"];
+/// The command that shows a page in the user's browser.
+#[derive(Debug)]
+pub struct Browser(Command);
 
 /// Browsers that run in the terminal, which the login itself uses.
 const IN_TERMINAL: [&str; 7] =
     ["w3m", "lynx", "links", "links2", "elinks", "browsh", "www-browser"];
 
 impl Browser {
-    /// The user's browser, if it can open a window: `BROWSER` with its arguments, otherwise the
-    /// system's launcher. Returns `None` over SSH or without a display.
-    pub fn find(environment: &Environment) -> Option<Self> {
-        if let Some(chosen) = environment.non_empty(environment::BROWSER) {
-            // `%s` stands for the page, which is added last.
-            let mut words = chosen.split_whitespace().filter(|it| *it != "%s").map(str::to_owned);
-            let program = PathBuf::from(words.next()?);
-            let is_in_terminal = IN_TERMINAL.iter().any(|name| program.ends_with(name));
-            return (!is_in_terminal).then(|| Self { program, args: words.collect() });
-        }
-        if cfg!(target_os = "macos") {
-            return Some(Self::of("/usr/bin/open", &[]));
-        }
-        if cfg!(windows) {
-            // Not `cmd /c start`, which would run parts of the URL as commands.
-            return Some(Self::of("rundll32.exe", &["url.dll,FileProtocolHandler"]));
-        }
-        let has = |name| environment.non_empty(name).is_some();
-        if has(environment::SSH_CONNECTION)
-            || !(has(environment::DISPLAY) || has(environment::WAYLAND_DISPLAY))
-        {
+    /// The command for `url`: `BROWSER` with its arguments, otherwise the system's launcher. Returns
+    /// `None` if no window can open, as over SSH, or if `url` is not a web page.
+    pub fn find(environment: &Environment, url: &Url) -> Option<Self> {
+        // Other schemes could start another program (promise 1).
+        if !matches!(url.scheme(), "http" | "https") {
             return None;
         }
-        let program = LAUNCHERS.iter().find_map(|name| environment.program(name))?;
-        Some(Self { program, args: Vec::new() })
+        let command = match environment.non_empty(environment::BROWSER) {
+            Some(chosen) => chosen_browser(chosen, url),
+            None => launcher(environment, url),
+        };
+        command.map(Self)
     }
 
-    fn of(program: &str, args: &[&str]) -> Self {
-        Self {
-            program: PathBuf::from(program),
-            args: args.iter().map(ToString::to_string).collect(),
-        }
-    }
-
+    /// The program, for messages.
     pub fn program(&self) -> &Path {
-        &self.program
+        Path::new(self.0.get_program())
+    }
+
+    /// Starts the browser without waiting for it, and discards its output. It inherits the
+    /// environment, which launchers such as those of remote editors need.
+    pub fn open(&mut self) -> std::io::Result<()> {
+        let command = self.0.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+        detach(command);
+        let mut child = command.spawn()?;
+        std::thread::spawn(move || {
+            // Only prevents a zombie process; the exit status does not matter.
+            let _ = child.wait();
+        });
+        Ok(())
     }
 }
 
-/// Starts the browser without waiting for it, and discards its output. It inherits the environment,
-/// which launchers such as those of remote editors need.
-pub fn open_browser(browser: &Browser, url: &Url) -> std::io::Result<()> {
-    // Other schemes could start another program (promise 1).
-    if !matches!(url.scheme(), "http" | "https") {
-        return Err(std::io::Error::other("only http and https URLs can be opened"));
+fn chosen_browser(command_line: &str, url: &Url) -> Option<Command> {
+    // `%s` stands for the page, which is added last.
+    let mut words = command_line.split_whitespace().filter(|it| *it != "%s");
+    let program = Path::new(words.next()?);
+    let mut command = Command::new(program);
+    command.args(words).arg(url.as_str());
+    (!IN_TERMINAL.iter().any(|name| program.ends_with(name))).then_some(command)
+}
+
+/// The first of the system's launchers that is installed.
+fn launcher(environment: &Environment, url: &Url) -> Option<Command> {
+    let mut launchers = open::commands(url.as_str()).into_iter();
+    if cfg!(any(target_os = "macos", windows)) {
+        return launchers.next();
     }
-    let mut command = Command::new(&browser.program);
-    command
-        .args(&browser.args)
-        .arg(url.as_str())
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .stderr(Stdio::null());
-    detach(&mut command);
-    let mut child = command.spawn()?;
-    std::thread::spawn(move || {
-        // Only prevents a zombie process; the exit status does not matter.
-        let _ = child.wait();
-    });
-    Ok(())
+    let has = |name| environment.non_empty(name).is_some();
+    if has(environment::SSH_CONNECTION)
+        || !(has(environment::DISPLAY) || has(environment::WAYLAND_DISPLAY))
+    {
+        return None;
+    }
+    launchers.find(|it| environment.program(&it.get_program().to_string_lossy()).is_some())
 }
 
 /// Ctrl-C in the terminal should stop the login, not the browser.
@@ -93,7 +82,10 @@ fn detach(command: &mut Command) {
 #[cfg(windows)]
 fn detach(command: &mut Command) {
     const CREATE_NEW_PROCESS_GROUP: u32 = 0x200;
-    std::os::windows::process::CommandExt::creation_flags(command, CREATE_NEW_PROCESS_GROUP);
+    // The launcher is PowerShell, which must not share the console.
+    const CREATE_NO_WINDOW: u32 = 0x0800_0000;
+    let flags = CREATE_NEW_PROCESS_GROUP | CREATE_NO_WINDOW;
+    std::os::windows::process::CommandExt::creation_flags(command, flags);
 }
 
 #[cfg(not(any(unix, windows)))]
@@ -103,43 +95,45 @@ fn detach(_command: &mut Command) {}
 mod tests {
     use super::*;
 
-    fn environment(pairs: &[(&str, &str)]) -> Environment {
-        let pairs = pairs.iter();
-        pairs.map(|&(name, value)| (name.to_owned(), value.to_owned())).collect()
+    const PAGE: &str = "https://example.com/login";
+
+    /// The program and arguments that would open `url`.
+    fn command(variables: &[(&str, &str)], url: &str) -> Option<String> {
+        let variables = variables.iter().map(|&(name, value)| (name.to_owned(), value.to_owned()));
+        let Browser(command) = Browser::find(&variables.collect(), &url.parse().unwrap())?;
+        let words = std::iter::once(command.get_program()).chain(command.get_args());
+        Some(words.map(|word| word.to_str().unwrap()).collect::<Vec<_>>().join(" "))
     }
 
     #[test]
     fn chosen_browser_keeps_its_arguments() {
-        let browser = Browser::find(&environment(&[("BROWSER", "firefox --private-window %s")]));
-        assert_eq!(browser, Some(Browser::of("firefox", &["--private-window"])));
+        let command = command(&[("BROWSER", "firefox --private-window %s")], PAGE);
+        assert_eq!(command, Some(format!("firefox --private-window {PAGE}")));
     }
 
     #[test]
     fn browsers_that_need_the_terminal_are_not_started() {
         for chosen in ["w3m", "/usr/bin/lynx -accept_all_cookies", "www-browser"] {
-            assert_eq!(Browser::find(&environment(&[("BROWSER", chosen)])), None);
+            assert_eq!(command(&[("BROWSER", chosen)], PAGE), None);
         }
     }
 
     #[cfg(target_os = "linux")]
     #[test]
-    fn no_browser_is_started_where_nobody_would_see_it() {
-        let path = ("PATH", "/usr/bin:/bin");
-        assert_eq!(Browser::find(&environment(&[path])), None);
-        let over_ssh = [path, ("DISPLAY", ":10"), ("SSH_CONNECTION", "1 2 3 4")];
-        assert_eq!(Browser::find(&environment(&over_ssh)), None);
+    fn installed_launcher_is_started_only_where_somebody_would_see_it() {
+        let directory = tempfile::tempdir().unwrap();
+        let (path, display) = (("PATH", directory.path().to_str().unwrap()), ("DISPLAY", ":10"));
+        assert_eq!(command(&[path, display], PAGE), None);
+        std::fs::write(directory.path().join("gio"), "").unwrap();
+        assert_eq!(command(&[path, display], PAGE), Some(format!("gio open {PAGE}")));
+        assert_eq!(command(&[path], PAGE), None);
+        assert_eq!(command(&[path, display, ("SSH_CONNECTION", "1 2 3 4")], PAGE), None);
     }
 
     #[test]
     fn only_web_pages_are_opened() {
-        let browser = Browser::of("/nonexistent/browser", &[]);
         for url in ["file:///etc/passwd", "javascript:alert(1)"] {
-            let error = open_browser(&browser, &url.parse().unwrap());
-            assert_eq!(
-                error.unwrap_err().to_string(),
-                "only http and https URLs can be opened",
-                "{url}"
-            );
+            assert_eq!(command(&[("BROWSER", "firefox")], url), None, "{url}");
         }
     }
 }

@@ -19,7 +19,7 @@ mod listener;
 mod page;
 mod random;
 
-pub use browser::{Browser, open_browser};
+pub use browser::Browser;
 pub use callback_server::{Arrival, CallbackServer};
 pub use listener::{CallbackListener, ListenError};
 pub use page::Page;

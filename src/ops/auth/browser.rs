@@ -7,9 +7,7 @@ use tokio::sync::mpsc;
 use url::Url;
 
 use crate::address::Hostname;
-use crate::auth::login::{
-    Arrival, Browser, CallbackListener, CallbackServer, open_browser, random_bytes,
-};
+use crate::auth::login::{Arrival, Browser, CallbackListener, CallbackServer, random_bytes};
 use crate::auth::request_token;
 use crate::config::Environment;
 use crate::document::LoginService;
@@ -118,11 +116,12 @@ pub(super) fn no_response() -> LoginError {
 fn open(login: &BrowserLogin<'_>, dialog: &Arc<dyn LoginDialog>, url: &Url) -> bool {
     dialog.note(&format!("log in to `{}` at this address:", login.host));
     dialog.url(url);
-    let browser = Browser::find(login.environment).filter(|_| login.browser == BrowserUse::Open);
-    let Some(browser) = browser else {
+    let browser =
+        Browser::find(login.environment, url).filter(|_| login.browser == BrowserUse::Open);
+    let Some(mut browser) = browser else {
         return false;
     };
-    match open_browser(&browser, url) {
+    match browser.open() {
         Ok(()) => {
             dialog.note(
                 "waiting for the browser; if it does not show the page, open the address yourself",

@@ -8,7 +8,7 @@ use serde_json::Value;
 use url::Url;
 
 use crate::address::Hostname;
-use crate::auth::login::{Browser, open_browser};
+use crate::auth::login::Browser;
 use crate::auth::{request_token, usable};
 use crate::document::LoginService;
 use crate::document::oauth::{TokenResponse, clean, password_fields};
@@ -41,8 +41,8 @@ pub(in crate::ops) async fn ask_for_token(
     if let Some(page) = token_page(tfe) {
         dialog.url(&page);
         if browser == BrowserUse::Open
-            && let Some(program) = Browser::find(parts.environment)
-            && let Err(error) = open_browser(&program, &page)
+            && let Some(mut program) = Browser::find(parts.environment, &page)
+            && let Err(error) = program.open()
         {
             dialog.warning(&format!("cannot start the browser: {error}; open the page yourself"));
         }
