@@ -34,7 +34,7 @@ impl ModuleSource {
         if text.is_empty() {
             return Err(ModuleSourceError::Empty);
         }
-        if is_local(text) {
+        if Self::is_local(text) {
             return Ok(Self::Local(normal_local(text)));
         }
         // A text is a registry address if and only if it parses as one (facts 1.1).
@@ -46,10 +46,25 @@ impl ModuleSource {
 
     /// Parses the `source` of a call with `version`, which must be a registry address.
     pub fn parse_versioned(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
-        if is_local(text) {
+        if Self::is_local(text) {
             return Err(ModuleSourceError::LocalPath(text.to_owned()));
         }
         RegistryModule::parse(text, tool).map(Self::Registry)
+    }
+
+    /// Whether `text` is a local path: it begins with `./` or `../`, or the same with a backslash.
+    pub fn is_local(text: &str) -> bool {
+        ["./", "../", ".\\", "..\\"].iter().any(|prefix| text.starts_with(prefix))
+    }
+
+    /// Whether `text` is a registry address. One with an invalid name or target system counts too,
+    /// so that parsing it reports that mistake.
+    pub fn is_registry(text: &str) -> bool {
+        // The tool only decides the default host.
+        matches!(
+            Self::parse_versioned(text, Tool::Terraform),
+            Ok(_) | Err(ModuleSourceError::Name { .. } | ModuleSourceError::TargetSystem { .. })
+        )
     }
 
     /// The normal form without secrets, for messages.
@@ -107,10 +122,6 @@ impl fmt::Display for ModuleSource {
     }
 }
 
-fn is_local(text: &str) -> bool {
-    ["./", "../", ".\\", "..\\"].iter().any(|prefix| text.starts_with(prefix))
-}
-
 /// Cleans a local path. A lone `..` gets a `./` in front, a quirk that is visible in manifests
 /// (facts 1.2).
 fn normal_local(text: &str) -> String {
@@ -121,6 +132,23 @@ fn normal_local(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn registry_addresses_are_recognised() {
+        for (source, expected) in [
+            ("acme/vpc/aws", true),
+            ("acme/vpc/AWS", true),
+            ("example.com/acme/vpc/aws//sub", true),
+            ("./a/b/c", false),
+            ("git::https://example.com/x.git", false),
+            ("localhost:8080/a/b/c", false),
+            ("github.com/a/b", false),
+            ("github.com/a/b/c", false),
+            ("foo", false),
+        ] {
+            assert_eq!(ModuleSource::is_registry(source), expected, "{source}");
+        }
+    }
 
     #[test]
     fn the_normal_form_parses_back_to_itself() {

@@ -5,11 +5,10 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::file_set::{FileName, FileSet};
-use super::module_call::is_local;
 use super::problem::ScanError;
 use super::scanner::{ModuleKind, ParsedModule};
 use super::source_file::SourceFile;
-use crate::address::Tool;
+use crate::address::{ModuleSource, Tool};
 
 /// The module calls in a directory's configuration and its tests. Sources look like `./net`.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -57,7 +56,8 @@ impl LocalCalls {
             } else {
                 (&mut all.configuration, &mut all.elsewhere.in_configuration)
             };
-            match source.filter(|source| is_local(source) && is_its_own_path(source)) {
+            match source.filter(|source| ModuleSource::is_local(source) && is_its_own_path(source))
+            {
                 Some(source) => {
                     sources.insert(source);
                 }
@@ -98,8 +98,7 @@ fn local_sources(text: &str) -> Vec<String> {
         let rest = rest.strip_prefix('"').unwrap_or(rest).trim_start();
         let value = rest.strip_prefix(['=', ':'])?.trim_start();
         let (source, _) = value.strip_prefix('"')?.split_once('"')?;
-        let is_local = source.starts_with("./") || source.starts_with("../");
-        (is_local && is_its_own_path(source)).then(|| source.to_owned())
+        (ModuleSource::is_local(source) && is_its_own_path(source)).then(|| source.to_owned())
     });
     sources.collect()
 }

@@ -7,7 +7,7 @@ use super::problem::{
     CONSTRAINT_NOT_TEXT, FoundProblems, Location, Problem, escaped, not_a_constraint,
 };
 use super::syntax::{Attribute, Block};
-use crate::address::is_identifier;
+use crate::address::{ModuleSource, is_identifier};
 use crate::config::values::{ExpressionText, Given, Scope, Value, ValueProblem};
 use crate::version::ModuleConstraints;
 
@@ -54,7 +54,7 @@ impl ModuleCall {
     /// (facts/modules 1).
     pub fn local_path(&self) -> Option<&str> {
         match &self.source {
-            CallSource::Literal(source) => is_local(source).then_some(source),
+            CallSource::Literal(source) => ModuleSource::is_local(source).then_some(source),
             CallSource::Unknown(_) => None,
         }
     }
@@ -180,7 +180,10 @@ impl Call {
             let text = format!("the `source` of the module call `{name}` must be a string");
             return Err(problem(&source.at, text));
         };
-        if self.test_file.is_some() && !is_local(&address) && !is_registry(&address) {
+        if self.test_file.is_some()
+            && !ModuleSource::is_local(&address)
+            && !ModuleSource::is_registry(&address)
+        {
             let text = format!(
                 "the module of the `run` block `{name}` must have a local or registry source"
             );
@@ -189,7 +192,7 @@ impl Call {
         // Null has the same effect as no argument.
         let wanted = wanted.filter(|wanted| *wanted != Value::Null);
         let wanted = match (version, wanted) {
-            (Some(version), Some(_)) if !is_registry(&address) => {
+            (Some(version), Some(_)) if !ModuleSource::is_registry(&address) => {
                 let text = format!(
                     "the module call `{name}` has a `version`, but its source is not a registry address"
                 );
@@ -218,48 +221,9 @@ fn checked_constraint(text: String) -> Result<String, String> {
     }
 }
 
-pub(super) fn is_local(source: &str) -> bool {
-    ["./", "../", ".\\", "..\\"].iter().any(|prefix| source.starts_with(prefix))
-}
-
-/// Whether a source looks like a registry address, `[HOST/]NAMESPACE/NAME/SYSTEM[//SUBDIR]`. This
-/// is just enough to check `version`. The address is parsed when the module is installed.
-fn is_registry(source: &str) -> bool {
-    let is_word = |text: &str| {
-        !text.is_empty()
-            && text.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-' || b == b'_')
-    };
-    if is_local(source) || source.contains("::") || source.contains("://") {
-        return false;
-    }
-    let address = source.split_once("//").map_or(source, |(address, _)| address);
-    match address.split('/').collect::<Vec<_>>()[..] {
-        [namespace, name, system] => is_word(namespace) && is_word(name) && is_word(system),
-        [host, namespace, name, system] => {
-            host.contains('.') && is_word(namespace) && is_word(name) && is_word(system)
-        }
-        _ => false,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn registry_addresses_are_told_by_their_shape() {
-        for (source, expected) in [
-            ("acme/vpc/aws", true),
-            ("example.com/acme/vpc/aws//sub", true),
-            ("./a/b/c", false),
-            ("git::https://example.com/x.git", false),
-            ("localhost:8080/a/b/c", false),
-            ("github.com/a/b", false),
-            ("foo", false),
-        ] {
-            assert_eq!(is_registry(source), expected, "{source}");
-        }
-    }
 
     #[test]
     fn keys_of_tests_name_file_and_run() {
