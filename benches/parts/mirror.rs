@@ -2,7 +2,7 @@
 
 use divan::Bencher;
 use divan::counter::ItemsCount;
-use provender::document::{ArchiveEntry, MirrorIndex, VersionDocument, VersionsAnswer};
+use provender::document::{ArchiveEntry, AvailableVersions, MirrorIndex, VersionDocument};
 use provender::hash::{PackageHash, Sha256Digest};
 use provender::version::Version;
 use serde_json::json;
@@ -39,7 +39,7 @@ fn parse_registry_answer(bencher: Bencher) {
     let listed: Vec<_> = versions().map(version).collect();
     let body = json!({ "versions": listed }).to_string();
     bencher.counter(ItemsCount::new(PACKAGES)).bench(|| {
-        let answer = VersionsAnswer::parse(divan::black_box(body.as_bytes()));
+        let answer = AvailableVersions::parse(divan::black_box(body.as_bytes()));
         answer.expect("it is one").versions.len()
     });
 }

@@ -29,7 +29,6 @@ impl Failure for ExchangeError {
                 TokenResponseError::Redirected { refusal: None }
                 | TokenResponseError::Status { .. }
                 | TokenResponseError::Malformed { .. }
-                | TokenResponseError::NotAnObject
                 | TokenResponseError::MissingToken
                 | TokenResponseError::UnusableToken
                 | TokenResponseError::Expiry => ExitCode::Remote,

@@ -10,12 +10,11 @@
 use std::path::PathBuf;
 use std::process::ExitStatus;
 
-use serde_json::Value;
-
 use super::helper_search::find;
 use super::program::run;
 use crate::address::Hostname;
 use crate::config::cli_config::HelperSetting;
+use crate::document::CredentialsResponse;
 use crate::document::oauth::clean;
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::secret::Secret;
@@ -93,17 +92,8 @@ impl CredentialsHelper {
 
     pub async fn get(&self, host: &Hostname) -> Result<Option<Secret>, HelperError> {
         let output = self.ask("get", host, None).await?;
-        let malformed = || HelperError::Malformed { name: self.name.clone() };
-        match serde_json::from_slice(&output).map_err(|_| malformed())? {
-            Value::Null => Ok(None),
-            Value::Object(members) => {
-                let token = members.get("token").and_then(Value::as_str);
-                Ok(token.map(Secret::new))
-            }
-            Value::Bool(_) | Value::Number(_) | Value::String(_) | Value::Array(_) => {
-                Err(malformed())
-            }
-        }
+        CredentialsResponse::parse_token(&output)
+            .map_err(|_| HelperError::Malformed { name: self.name.clone() })
     }
 
     pub async fn store(&self, host: &Hostname, token: &Secret) -> Result<(), HelperError> {
@@ -126,7 +116,7 @@ impl CredentialsHelper {
             self.name
         );
         let arguments = self.args.iter().map(String::as_str).chain([verb, host.for_comparison()]);
-        let input = token.map(|token| serde_json::json!({ "token": token.expose() }).to_string());
+        let input = token.map(|token| CredentialsResponse::new(Some(token)).render());
         let answer = run(&self.program, arguments, input.as_deref()).await;
         let answer =
             answer.map_err(|source| HelperError::Run { program: self.program.clone(), source })?;

@@ -6,9 +6,9 @@
 //! the helper protocol as secret (facts/login 4.8).
 
 use keyring::Entry;
-use serde_json::{Value, json};
 
 use crate::address::Hostname;
+use crate::document::CredentialsResponse;
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::secret::Secret;
 
@@ -48,14 +48,13 @@ pub fn token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
         Err(keyring::Error::NoEntry) => return Ok(None),
         Err(error) => return Err(KeyringError::Unavailable(error)),
     };
-    let object: Option<Value> = serde_json::from_str(&text).ok();
-    let token = object.as_ref().and_then(|object| object["token"].as_str());
+    let token = CredentialsResponse::parse_token(text.as_bytes()).unwrap_or_default();
     let malformed = || KeyringError::Malformed { host: host.clone() };
-    token.map(Secret::new).map(Some).ok_or_else(malformed)
+    token.map(Some).ok_or_else(malformed)
 }
 
 pub fn store_token(host: &Hostname, token: &Secret) -> Result<(), KeyringError> {
-    let object = json!({ "token": token.expose() }).to_string();
+    let object = CredentialsResponse::new(Some(token)).render();
     let entry = entry(host)?;
     entry.set_password(&object).map_err(|error| {
         // Remove the old token, because it would be used as if it were the new one.

@@ -10,13 +10,14 @@ use std::io::{self, Read};
 use std::path::Path;
 use std::process;
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::address::Hostname;
 use crate::auth::keyring::{self, KeyringError};
 use crate::auth::{KeyringHosts, variable_for};
 use crate::config::{Environment, user_data_dir};
 use crate::disk::DiskError;
+use crate::document::CredentialsResponse;
 use crate::document::oauth::clean;
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::ops::HELPER_PROGRAM;
@@ -107,7 +108,7 @@ fn carry_out(verb: &str, host: &str) -> Result<Option<Secret>, HelperCallError> 
     match verb {
         "get" => {
             let token = get(&host, &hosts)?;
-            let object = token.map_or_else(|| json!({}), |it| json!({ "token": it.expose() }));
+            let object = CredentialsResponse::new(token.as_ref()).render();
             Ok(Some(Secret::new(object.to_string())))
         }
         "store" => {

@@ -9,17 +9,18 @@
 //! - *Deep nesting*: limited by the JSON reader. Members that are not needed are skipped without
 //!   parsing them.
 //! - *Members whose names differ in case*, which the tools accept: matched by the same rules
-//!   ([`Node`]).
+//!   ([`json`]).
 //! - *A link to another file on this machine*, to have it quoted: that state is not read.
 //! - *A data directory whose saved backend names another state*, which the tools may prefer to
 //!   the configuration: that state is read, too.
-//! - *An enormous number of resources*: read one by one.
 //! - *A provider address with comments or escapes*, which the tools read as HCL: refused.
 
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::address::{ProviderAddr, ProviderSource, Tool, clean_path};
@@ -27,7 +28,7 @@ use crate::config::root_module::DEFAULT_WORKSPACE;
 use crate::config::scan::StatePlace;
 use crate::config::{Environment, RootModule, environment};
 use crate::disk::{self, Boundary, BoundaryError, DiskError, RootedPath};
-use crate::document::{JsonError, Node};
+use crate::document::json::{self, JsonError};
 use crate::failure::{Advice, ExitCode, Failure};
 
 /// The maximum size of a state file in bytes.
@@ -106,6 +107,53 @@ impl Failure for StateError {
     }
 }
 
+/// The fields that tell whether a state can be read. Older formats have other `resources`.
+#[derive(Deserialize)]
+struct StateHeader {
+    version: Option<i64>,
+    encrypted_data: Option<IgnoredAny>,
+    resources: Option<IgnoredAny>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct State {
+    #[serde(deserialize_with = "json::null_as_default")]
+    resources: Vec<Resource>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Resource {
+    provider: Option<String>,
+    #[serde(deserialize_with = "json::null_as_default")]
+    instances: Vec<Instance>,
+}
+
+/// With OpenTofu, each instance can have its own provider.
+#[derive(Deserialize)]
+struct Instance {
+    provider: Option<String>,
+}
+
+/// The file in which `init` saves the backend, with a configuration of type `C`.
+#[derive(Deserialize)]
+struct SavedBackend<C> {
+    backend: Option<Backend<C>>,
+}
+
+#[derive(Deserialize)]
+struct Backend<C> {
+    r#type: Option<String>,
+    config: Option<C>,
+}
+
+#[derive(Default, Deserialize)]
+struct LocalConfig {
+    path: Option<String>,
+    workspace_dir: Option<String>,
+}
+
 /// The legacy name of the provider that is built into the tools.
 const BUILT_IN: &str = "terraform";
 
@@ -139,38 +187,28 @@ pub fn providers_in_state(
         return Ok(StateProviders::default());
     }
     let broken = |source| StateError::Broken { path: path.to_owned(), source };
-    let state = Node::only(&bytes).map_err(broken)?;
-    let version = state.member("version").map_err(broken)?;
-    let Some(version) = version else {
+    let header: StateHeader = json::from_slice(&bytes).map_err(broken)?;
+    let Some(version) = header.version else {
         return Ok(only_warning(format!("`{}` has no format version", path.display())));
     };
-    let version = version.as_integer().map_err(broken)?;
     if version < CURRENT_VERSION {
         return Ok(only_warning(format!(
             "`{}` has the old format {version}, so its providers are unknown",
             path.display()
         )));
     }
-    let has = |name| state.member(name).map(|it| it.is_some()).map_err(broken);
-    if has("encrypted_data")? && !has("resources")? {
+    if header.encrypted_data.is_some() && header.resources.is_none() {
         return Ok(only_warning(format!(
             "`{}` is encrypted, so its providers are unknown",
             path.display()
         )));
     }
-    let (mut providers, mut failure) = (BTreeSet::new(), None);
-    let mut take = |node: &Node<'_>| match node.text("provider") {
-        Ok(text) if text.is_empty() || providers.contains(&text) => {}
-        Ok(text) => drop(providers.insert(text)),
-        Err(error) => failure = Some(error),
-    };
-    let mut odd = None;
-    let resources = state.each("resources", |resource| {
-        take(&resource);
-        // With OpenTofu, each instance can have its own.
-        odd = resource.each("instances", |it| take(&it)).err().or(odd.take());
-    });
-    resources.and(failure.or(odd).map_or(Ok(()), Err)).map_err(broken)?;
+    let State { resources } = json::from_slice(&bytes).map_err(broken)?;
+    let mut providers = BTreeSet::new();
+    for Resource { provider, instances } in resources {
+        let texts = instances.into_iter().filter_map(|it| it.provider).chain(provider);
+        providers.extend(texts.filter(|text| !text.is_empty()));
+    }
     collect(path, tool, &providers)
 }
 
@@ -241,17 +279,13 @@ fn saved_state_place(data_dir: &RootedPath) -> Result<Option<StatePlace>, StateE
 }
 
 fn local_backend(saved: &[u8]) -> Result<Option<StatePlace>, JsonError> {
-    let Some(backend) = Node::only(saved)?.single("backend")? else {
-        return Ok(None);
-    };
-    if backend.text("type")? != "local" {
+    let SavedBackend::<IgnoredAny> { backend } = json::from_slice(saved)?;
+    if backend.and_then(|it| it.r#type).as_deref() != Some("local") {
         return Ok(None);
     }
-    let Some(config) = backend.single("config")? else {
-        return Ok(Some(StatePlace::default()));
-    };
-    let text = |name| config.single(name)?.map(|it| it.as_text()).transpose();
-    Ok(Some(StatePlace::Local { path: text("path")?, workspace_dir: text("workspace_dir")? }))
+    let SavedBackend { backend } = json::from_slice(saved)?;
+    let LocalConfig { path, workspace_dir } = backend.and_then(|it| it.config).unwrap_or_default();
+    Ok(Some(StatePlace::Local { path, workspace_dir }))
 }
 
 fn only_warning(warning: String) -> StateProviders {

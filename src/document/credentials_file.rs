@@ -13,10 +13,12 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 use crate::address::Hostname;
-use crate::document::go_json::pairs_of_slice;
 use crate::document::hcl1;
-use crate::document::json_tree::{Tree, TreeError};
+use crate::document::json;
+use crate::document::json_tree::{Tree, TreeError, json_members};
 use crate::secret::Secret;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,7 +62,7 @@ impl CredentialsFile {
         let Tree::Object(members) = Tree::parse(bytes)? else {
             return Err(CredentialsFileError::NotAnObject);
         };
-        let pairs = pairs_of_slice(bytes).map_err(CredentialsFileError::Syntax)?;
+        let pairs = json_members(bytes).map_err(CredentialsFileError::Syntax)?;
         if pairs.iter().filter(|(key, _)| key == CREDENTIALS).count() > 1 {
             return Err(CredentialsFileError::SeveralCredentials);
         }
@@ -155,6 +157,33 @@ fn has_object(entry: &Tree) -> bool {
     match entry {
         Tree::Object(members) => members.values().any(holds),
         Tree::Literal(_) | Tree::Text(_) | Tree::List(_) => false,
+    }
+}
+
+/// The credentials of one host, as credentials helpers and the keyring hold them. It has no `Debug`,
+/// so that the token is never printed.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct CredentialsResponse {
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    token: Option<String>,
+}
+
+impl CredentialsResponse {
+    /// Credentials with this token, or the empty object.
+    pub fn new(token: Option<&Secret>) -> Self {
+        Self { token: token.map(|token| token.expose().to_owned()) }
+    }
+
+    /// Reads the token. `null`, and an object without a string as `token`, have none.
+    pub fn parse_token(document: &[u8]) -> Result<Option<Secret>, json::JsonError> {
+        let credentials: Option<Self> = json::from_slice(document)?;
+        Ok(credentials.and_then(|it| it.token).map(Secret::new))
+    }
+
+    /// The object on a single line.
+    pub fn render(&self) -> String {
+        serde_json::json!(self).to_string()
     }
 }
 

@@ -7,8 +7,9 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use serde::Deserialize;
 
-use super::go_json::{JsonError, Node};
+use super::json::{self, JsonError};
 use crate::secret::Secret;
 
 /// `config.json` of Docker or `auth.json` of Podman.
@@ -22,43 +23,42 @@ pub struct DockerConfig {
     pub default_helper: Option<String>,
 }
 
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Document {
+    #[serde(deserialize_with = "json::null_as_default")]
+    auths: BTreeMap<String, Option<AuthEntry>>,
+    #[serde(deserialize_with = "json::null_as_default")]
+    cred_helpers: BTreeMap<String, Option<String>>,
+    creds_store: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct AuthEntry {
+    /// `USER:PASSWORD` in base64.
+    auth: Option<String>,
+}
+
 impl DockerConfig {
     /// Entries without a login are skipped. `docker login` writes them if a helper stores the
     /// password.
     pub fn parse(bytes: &[u8]) -> Result<Self, JsonError> {
-        let document = Node::only(bytes)?;
-        let mut config = Self::default();
-        for (name, entry) in members(&document, "auths")? {
-            if let Some(login) = login(&entry)? {
-                config.logins.insert(name, login);
+        let Document { auths, cred_helpers, creds_store } = json::from_slice(bytes)?;
+        let mut logins = BTreeMap::new();
+        for (name, entry) in auths {
+            let decoded = STANDARD.decode(entry.and_then(|it| it.auth).unwrap_or_default());
+            let decoded = decoded.map_err(|_| {
+                JsonError::invalid(&format!("auths.{name}.auth"), &"expected base64")
+            })?;
+            if let Some((user, password)) = String::from_utf8_lossy(&decoded).split_once(':') {
+                logins.insert(name, (user.to_owned(), Secret::new(password)));
             }
         }
-        for (domain, helper) in members(&document, "credHelpers")? {
-            config.helpers.insert(domain, helper.as_text()?);
-        }
-        config.helpers.retain(|_, helper| !helper.is_empty());
-        config.default_helper =
-            Some(document.text("credsStore")?).filter(|helper| !helper.is_empty());
-        Ok(config)
+        let named = |helper: Option<String>| helper.filter(|name| !name.is_empty());
+        let helpers =
+            cred_helpers.into_iter().filter_map(|(domain, it)| Some((domain, named(it)?)));
+        Ok(Self { logins, helpers: helpers.collect(), default_helper: named(creds_store) })
     }
-}
-
-/// The members of an object in `document`, without null.
-fn members<'v>(
-    document: &Node<'v>,
-    name: &str,
-) -> Result<impl Iterator<Item = (String, Node<'v>)>, JsonError> {
-    let members = document.member(name)?.map(|object| object.members()).transpose()?;
-    Ok(members.unwrap_or_default().into_iter().filter(|(_, member)| !member.is_null()))
-}
-
-fn login(entry: &Node<'_>) -> Result<Option<(String, Secret)>, JsonError> {
-    let Some(text) = entry.member("auth")? else {
-        return Ok(None);
-    };
-    let bytes = STANDARD.decode(text.as_text()?).map_err(|_| text.wrong("base64"))?;
-    let login = String::from_utf8_lossy(&bytes);
-    Ok(login.split_once(':').map(|(user, password)| (user.to_owned(), Secret::new(password))))
 }
 
 #[cfg(test)]

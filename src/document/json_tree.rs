@@ -4,13 +4,14 @@
 //! The file belongs to the user, but other programs write to it. Nesting that would exhaust the
 //! stack is refused.
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::fmt;
 
-use serde::de::Error as _;
+use serde::Deserializer as _;
+use serde::de::{Error as _, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
-use crate::document::go_json::pairs_of;
+use crate::document::json::to_go_string;
 
 /// The maximum nesting, which real documents never reach.
 const DEEPEST: usize = 64;
@@ -68,9 +69,9 @@ impl Tree {
                 Ok(Self::List(elements.collect::<Result<_, _>>()?))
             }
             Some(b'{') => {
-                let members = pairs_of(raw)?;
-                let member = |(key, raw): (Cow<'_, str>, &RawValue)| {
-                    Ok::<_, TreeError>((key.into_owned(), Self::of(raw, deeper, repeated)?))
+                let members = json_members(text.as_bytes())?;
+                let member = |(key, raw): (String, &RawValue)| {
+                    Ok::<_, TreeError>((key, Self::of(raw, deeper, repeated)?))
                 };
                 let count = members.len();
                 let members = members.into_iter().map(member);
@@ -94,7 +95,7 @@ impl Tree {
     fn print(&self, out: &mut String, depth: usize) {
         match self {
             Self::Literal(text) => out.push_str(text),
-            Self::Text(text) => out.push_str(&quoted_as_go(text)),
+            Self::Text(text) => out.push_str(&to_go_string(text)),
             Self::List(elements) => {
                 print_all(out, depth, ('[', ']'), elements, |out, element| {
                     element.print(out, depth + 1);
@@ -102,7 +103,7 @@ impl Tree {
             }
             Self::Object(members) => {
                 print_all(out, depth, ('{', '}'), members, |out, (key, value)| {
-                    out.push_str(&quoted_as_go(key));
+                    out.push_str(&to_go_string(key));
                     out.push_str(": ");
                     value.print(out, depth + 1);
                 });
@@ -133,22 +134,23 @@ fn print_all<T>(
     out.push(close);
 }
 
-/// A string as Go prints it. Characters that could end a script or a line are escaped, other
-/// Unicode characters are not (facts/login 4.3).
-pub fn quoted_as_go(text: &str) -> String {
-    let plain = serde_json::Value::String(text.to_owned()).to_string();
-    let mut out = String::with_capacity(plain.len());
-    for c in plain.chars() {
-        match c {
-            '<' => out.push_str("\\u003c"),
-            '>' => out.push_str("\\u003e"),
-            '&' => out.push_str("\\u0026"),
-            '\u{2028}' => out.push_str("\\u2028"),
-            '\u{2029}' => out.push_str("\\u2029"),
-            other => out.push(other),
-        }
+/// The members of the object in `text`, in order and with repeated keys. Values stay unparsed.
+pub fn json_members(text: &[u8]) -> Result<Vec<(String, &RawValue)>, serde_json::Error> {
+    serde_json::Deserializer::from_slice(text).deserialize_map(Members)
+}
+
+struct Members;
+
+impl<'de> Visitor<'de> for Members {
+    type Value = Vec<(String, &'de RawValue)>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
     }
-    out
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+        std::iter::from_fn(|| map.next_entry().transpose()).collect()
+    }
 }
 
 #[cfg(test)]

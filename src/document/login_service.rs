@@ -9,10 +9,12 @@
 
 use std::ops::RangeInclusive;
 
-use serde_json::{Map, Value};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use url::Url;
 
 use crate::address::Hostname;
+use crate::document::json;
 use crate::document::service_url::{BadServiceUrl, keeps_secrets, resolve_service_url};
 use crate::secret::RedactedUrl;
 
@@ -21,6 +23,32 @@ const LOWEST_PORT: u16 = 1024;
 
 /// The only host for which the user may be asked for a password (the protocol page, "grant types").
 const PASSWORD_HOST: &str = "app.terraform.io";
+
+/// The value of `login.v1` in a discovery document. A field of the wrong type is `None`, and the
+/// elements of lists have any type, because the tools check them one by one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct LoginServiceResponse {
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub client: Option<String>,
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub grant_types: Option<Vec<Value>>,
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub authz: Option<String>,
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub token: Option<String>,
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub ports: Option<Vec<Value>>,
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub scopes: Option<Vec<Value>>,
+}
+
+impl Default for LoginServiceResponse {
+    fn default() -> Self {
+        let grant_types = Some(vec!["authz_code".into()]);
+        Self { client: None, grant_types, authz: None, token: None, ports: None, scopes: None }
+    }
+}
 
 /// The contents of `login.v1`, with defaults filled in.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -109,20 +137,21 @@ impl LoginService {
     /// Reads the value. Relative endpoints are resolved against `base`, the final URL of the
     /// discovery document.
     pub fn parse(value: &Value, base: &Url) -> Result<Self, LoginServiceError> {
-        let members = value.as_object().ok_or(LoginServiceError::NotAnObject)?;
-        let client = members.get("client").and_then(Value::as_str);
-        let client = client.ok_or(LoginServiceError::MissingClient)?.to_owned();
-        let grant_types = grant_types(members)?;
+        let response = LoginServiceResponse::deserialize(value).ok().filter(|_| value.is_object());
+        let response = response.ok_or(LoginServiceError::NotAnObject)?;
+        let client = response.client.ok_or(LoginServiceError::MissingClient)?;
+        let grant_types =
+            keywords(&response.grant_types.ok_or(LoginServiceError::GrantTypesNotList)?);
         let offers = |keyword: &str| grant_types.iter().any(|known| known == keyword);
-        let authz = endpoint(members, "authz", base, offers("authz_code"))?;
+        let authz = endpoint(response.authz.as_deref(), "authz", base, offers("authz_code"))?;
         let needs_token = offers("authz_code") || offers("password");
-        let token = endpoint(members, "token", base, needs_token)?;
+        let token = endpoint(response.token.as_deref(), "token", base, needs_token)?;
         Ok(Self {
             client,
             authz,
             token,
-            ports: ports(members)?,
-            scopes: scopes(members)?,
+            ports: ports(response.ports.as_deref())?,
+            scopes: scopes(&response.scopes.unwrap_or_default())?,
             grant_types,
         })
     }
@@ -145,28 +174,24 @@ impl LoginService {
     }
 }
 
-/// Elements that are not strings are skipped. The default is the authorization code.
-fn grant_types(members: &Map<String, Value>) -> Result<Vec<String>, LoginServiceError> {
-    let Some(value) = members.get("grant_types") else {
-        return Ok(vec!["authz_code".to_owned()]);
-    };
-    let elements = value.as_array().ok_or(LoginServiceError::GrantTypesNotList)?;
+/// Elements that are not strings are skipped.
+fn keywords(elements: &[Value]) -> Vec<String> {
     let mut keywords: Vec<String> = Vec::new();
     for keyword in elements.iter().filter_map(Value::as_str) {
         if !keywords.iter().any(|known| known == keyword) {
             keywords.push(keyword.to_owned());
         }
     }
-    Ok(keywords)
+    keywords
 }
 
 fn endpoint(
-    members: &Map<String, Value>,
+    text: Option<&str>,
     member: &'static str,
     base: &Url,
     is_needed: bool,
 ) -> Result<Option<Url>, LoginServiceError> {
-    let Some(text) = members.get(member).and_then(Value::as_str) else {
+    let Some(text) = text else {
         return if is_needed {
             Err(LoginServiceError::MissingEndpoint { member })
         } else {
@@ -184,11 +209,11 @@ fn endpoint(
 
 /// As in the tools, the default applies if the value is not a list. Two equal ports mean a single
 /// port.
-fn ports(members: &Map<String, Value>) -> Result<RangeInclusive<u16>, LoginServiceError> {
-    let Some(elements) = members.get("ports").and_then(Value::as_array) else {
+fn ports(elements: Option<&[Value]>) -> Result<RangeInclusive<u16>, LoginServiceError> {
+    let Some(elements) = elements else {
         return Ok(LOWEST_PORT..=u16::MAX);
     };
-    let [lowest, highest] = elements.as_slice() else {
+    let [lowest, highest] = elements else {
         return Err(LoginServiceError::PortsNotPair);
     };
     let (Some(lowest), Some(highest)) = (port(lowest), port(highest)) else {
@@ -204,10 +229,7 @@ fn port(value: &Value) -> Option<u16> {
     u16::try_from(value.as_u64()?).ok().filter(|port| *port >= LOWEST_PORT)
 }
 
-fn scopes(members: &Map<String, Value>) -> Result<Vec<String>, LoginServiceError> {
-    let Some(elements) = members.get("scopes").and_then(Value::as_array) else {
-        return Ok(Vec::new());
-    };
+fn scopes(elements: &[Value]) -> Result<Vec<String>, LoginServiceError> {
     let texts = elements.iter().map(|element| {
         let text = element.as_str().ok_or(LoginServiceError::ScopesNotTexts)?;
         Ok(text.to_owned())

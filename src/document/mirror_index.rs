@@ -1,9 +1,11 @@
 //! `index.json` of a network mirror, which lists the versions of a provider (facts/providers 7.7,
 //! 8.5). It is read from untrusted mirrors. Keys that are not versions are ignored.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::json::{self, JsonDocumentError, Members, Object};
+use serde::{Deserialize, Serialize};
+
+use super::json::{self, JsonError};
 use crate::version::Version;
 
 /// `index.json`: the versions of a provider in a mirror.
@@ -14,19 +16,23 @@ pub struct MirrorIndex {
     pub unreadable: Vec<String>,
 }
 
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+struct IndexResponse {
+    #[serde(deserialize_with = "json::null_as_default")]
+    versions: BTreeMap<String, Option<IndexEntry>>,
+}
+
+/// The protocol reserves the members of this object.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct IndexEntry {}
+
 impl MirrorIndex {
     /// Reads the document. Text after its first value is ignored.
-    pub fn parse(document: &[u8]) -> Result<Self, JsonDocumentError> {
-        let mut object = Object::parse(document)?;
+    pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
+        let IndexResponse { versions } = json::from_first_value(document)?;
         let mut index = Self::default();
-        let Some(versions) = object.take_object("versions")? else {
-            return Ok(index);
-        };
-        let place = versions.place_of("");
-        for (key, value) in versions.rest() {
-            if !value.is_null() {
-                Object::of(format!("{place}{key}"), value)?;
-            }
+        for key in versions.into_keys() {
             match key.parse() {
                 Ok(version) => _ = index.versions.insert(version),
                 Err(_) => index.unreadable.push(key),
@@ -37,9 +43,8 @@ impl MirrorIndex {
 
     /// The text as the tools write it.
     pub fn render(&self) -> String {
-        let entry = |version: &Version| (version.to_string(), json::as_value(Members::new()));
-        let versions = json::as_value(self.versions.iter().map(entry).collect());
-        json::render([("versions".to_owned(), versions)].into())
+        let versions = self.versions.iter().map(|it| (it.to_string(), Some(IndexEntry {})));
+        format!("{:#}", serde_json::json!(IndexResponse { versions: versions.collect() }))
     }
 }
 
@@ -80,9 +85,9 @@ mod tests {
     #[test]
     fn versions_of_another_kind_are_refused() {
         let refused = |text: &str| MirrorIndex::parse(text.as_bytes()).unwrap_err().to_string();
-        let list = "expected an object in `versions`, found a list";
+        let list = "`versions` is invalid";
         assert_eq!(refused(r#"{"versions":["1.0.0"]}"#), list);
-        let value = "expected an object in `versions.1.0.0`, found a string";
+        let value = "`versions.1.0.0` is invalid";
         assert_eq!(refused(r#"{"versions":{"1.0.0":"x"}}"#), value);
     }
 }

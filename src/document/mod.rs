@@ -14,19 +14,18 @@ mod credentials_file;
 mod deep_stack;
 mod docker_config;
 pub mod far_side;
-mod go_json;
 pub mod hcl;
 pub mod hcl1;
 mod hcl_file;
-mod json;
+pub mod json;
 mod json_tree;
 mod known_signers;
 pub mod lock_file;
 mod login_service;
 mod mirror_index;
-mod module_answer;
 mod module_evidence;
 mod module_lock;
+mod module_response;
 mod modules_manifest;
 pub mod oauth;
 mod oci_manifest;
@@ -36,30 +35,31 @@ mod project_file;
 mod published;
 mod receipt;
 mod record;
-mod registry_answer;
+mod registry_response;
 mod service_path;
 mod service_url;
 mod shasums;
-mod trailing_comma;
 mod version_document;
 mod wanted_list;
 mod withheld;
 
 pub use age::parse_age;
-pub use credentials_file::{CredentialsFile, CredentialsFileError};
+pub use credentials_file::{CredentialsFile, CredentialsFileError, CredentialsResponse};
 pub use deep_stack::{on_deep_stack, spawn_deep};
 pub use docker_config::DockerConfig;
-pub use go_json::{JsonError, Node};
 pub use hcl_file::{HclFileError, HclProblem};
-pub use json::JsonDocumentError;
-pub use json_tree::{Tree as JsonTree, quoted_as_go};
+pub use json::JsonError;
+pub use json_tree::{Tree as JsonTree, json_members};
 pub use known_signers::{KnownSigners, KnownSignersError};
 pub use lock_file::{LOCK_FILE_NAME, Locks, ProviderLock};
-pub use login_service::{Grant, LoginService, LoginServiceError};
+pub use login_service::{Grant, LoginService, LoginServiceError, LoginServiceResponse};
 pub use mirror_index::MirrorIndex;
-pub use module_answer::{ModuleDownloadAnswer, ModuleVersionsAnswer};
 pub use module_evidence::{KeptFile, ModuleEvidence};
 pub use module_lock::{LockedModule, MODULE_LOCK_NAME, ModuleHash, ModuleLock};
+pub use module_response::{
+    AvailableModuleVersions, ListedModule, ListedModuleVersion, ModuleDownloadResponse,
+    ModuleVersionsResponse,
+};
 pub use modules_manifest::{
     MODULES_MANIFEST_NAME, ModuleRecord, ModulesManifest, ModulesManifestError,
 };
@@ -73,8 +73,9 @@ pub use project_file::{
 pub use published::{Published, SignerFacts, Voucher};
 pub use receipt::Receipt;
 pub use record::{Record, RecordReader, Release};
-pub use registry_answer::{
-    BadShasum, OfferedVersion, PackageAnswer, ReportedPackage, VersionsAnswer,
+pub use registry_response::{
+    AvailableVersions, BadShasum, GpgPublicKey, ListedPlatform, ListedVersion, OfferedVersion,
+    PackageResponse, ReportedPackage, SigningKeys, VersionsResponse,
 };
 pub use service_path::{NotOnHost, ServicePath};
 pub use service_url::{BadServiceUrl, is_loopback, keeps_secrets, resolve_service_url};

@@ -3,9 +3,13 @@
 //! Mirrors may be shared, so the document may be hostile. The reader limits its size, and values
 //! are parsed into types. Members from later versions are kept when it is rewritten.
 
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::json::{self, JsonDocumentError, Members, Object};
+use super::json::{self, JsonError};
+use super::record::check_format_version;
 use crate::document::{CommitId, PackageIdentity, ServicePath};
 use crate::hash::Sha256Digest;
 
@@ -28,7 +32,7 @@ pub struct ModuleEvidence {
     pub location: Option<String>,
     /// The location of the provider registry on the module's host, if that host has one.
     pub providers: Option<ServicePath>,
-    rest: Members,
+    rest: BTreeMap<String, Value>,
 }
 
 /// A file as it was when it was added to the mirror.
@@ -39,67 +43,87 @@ pub struct KeptFile {
     pub size: u64,
 }
 
+#[derive(Deserialize)]
+struct Header {
+    format_version: String,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Document {
+    format_version: String,
+    #[serde(default, deserialize_with = "json::null_as_default")]
+    sources: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    asked: Option<Sha256Digest>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    commit: Option<CommitId>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    archive: Option<Sha256Digest>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sha256: Option<Sha256Digest>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    size: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    location: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    providers: Option<ServicePath>,
+    #[serde(flatten)]
+    rest: BTreeMap<String, Value>,
+}
+
 impl ModuleEvidence {
     /// The evidence about a package from `source`.
     pub fn of(source: String) -> Self {
         Self { sources: vec![source], ..Self::default() }
     }
 
-    pub fn parse(document: &[u8]) -> Result<Self, JsonDocumentError> {
-        let mut object = Object::parse(document)?;
-        let found = object.take_required_text("format_version")?;
-        if found.split('.').next() != FORMAT_VERSION.split('.').next() {
-            return Err(JsonDocumentError::FormatVersion { found });
-        }
-        let sources = object.take_texts("sources")?;
-        let asked = parsed::<Sha256Digest>(&mut object, "asked")?;
-        let commit = parsed::<CommitId>(&mut object, "commit")?;
-        let archive = parsed::<Sha256Digest>(&mut object, "archive")?;
-        let kept = parsed::<Sha256Digest>(&mut object, "sha256")?;
-        let file = match kept {
-            None => None,
-            Some(sha256) => Some(KeptFile { sha256, size: object.take_required_number("size")? }),
-        };
-        let commit = commit.map(PackageIdentity::Commit);
-        Ok(Self {
+    pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
+        let Header { format_version } = json::from_first_value(document)?;
+        check_format_version(&format_version)?;
+        let Document {
             sources,
             asked,
-            identity: commit.or(archive.map(PackageIdentity::Archive)),
-            file,
-            location: object.take_text("location")?,
-            providers: parsed::<ServicePath>(&mut object, "providers")?,
-            rest: object.rest(),
-        })
+            commit,
+            archive,
+            sha256,
+            size,
+            location,
+            providers,
+            rest,
+            ..
+        } = json::from_first_value(document)?;
+        let file = match (sha256, size) {
+            (Some(sha256), Some(size)) => Some(KeptFile { sha256, size }),
+            (Some(_), None) => return Err(JsonError::invalid("size", &"it is missing")),
+            (None, _) => None,
+        };
+        let identity =
+            commit.map(PackageIdentity::Commit).or(archive.map(PackageIdentity::Archive));
+        Ok(Self { sources, asked, identity, file, location, providers, rest })
     }
 
     pub fn render(&self) -> String {
-        let mut members = self.rest.clone();
-        let mut insert = |key: &str, value: Value| members.insert(key.to_owned(), value);
-        insert("format_version", FORMAT_VERSION.into());
-        insert("sources", self.sources.as_slice().into());
-        if let Some(asked) = self.asked {
-            insert("asked", asked.to_string().into());
-        }
-        match &self.identity {
-            Some(PackageIdentity::Commit(commit)) => {
-                insert("commit", commit.to_string().into());
-            }
-            Some(PackageIdentity::Archive(digest)) => {
-                insert("archive", digest.to_string().into());
-            }
-            Some(PackageIdentity::Directory) | None => {}
-        }
-        if let Some(file) = self.file {
-            insert("sha256", file.sha256.to_string().into());
-            insert("size", file.size.into());
-        }
-        if let Some(location) = &self.location {
-            insert("location", location.as_str().into());
-        }
-        if let Some(providers) = &self.providers {
-            insert("providers", providers.to_string().into());
-        }
-        json::render(members)
+        let Self { sources, asked, identity, file, location, providers, rest } = self.clone();
+        let (commit, archive) = match identity {
+            Some(PackageIdentity::Commit(commit)) => (Some(commit), None),
+            Some(PackageIdentity::Archive(digest)) => (None, Some(digest)),
+            Some(PackageIdentity::Directory) | None => (None, None),
+        };
+        let (sha256, size) = file.map(|file| (file.sha256, file.size)).unzip();
+        let format_version = FORMAT_VERSION.to_owned();
+        let document = Document {
+            format_version,
+            sources,
+            asked,
+            commit,
+            archive,
+            sha256,
+            size,
+            location,
+            providers,
+            rest,
+        };
+        format!("{:#}", serde_json::json!(document))
     }
 
     /// Adds a source of the same package. Returns `false` if it is already listed.
@@ -117,16 +141,6 @@ impl ModuleEvidence {
         let is_known = |source: &str| self.sources.iter().any(|known| known == source);
         self.asked == Some(asked) && source.is_none_or(is_known)
     }
-}
-
-fn parsed<T>(object: &mut Object, key: &str) -> Result<Option<T>, JsonDocumentError>
-where
-    T: std::str::FromStr,
-    T::Err: std::error::Error + Send + Sync + 'static,
-{
-    let text = object.take_text(key)?;
-    let value = text.map(|text| text.parse()).transpose();
-    value.map_err(|error| object.invalid(key, error))
 }
 
 #[cfg(test)]

@@ -10,8 +10,10 @@
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
+use serde::{Deserialize, Serialize};
+
 use crate::address::{CallKey, ModuleSource, Tool, clean_path};
-use crate::document::{JsonError, Node};
+use crate::document::json::{self, JsonError};
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::version::{ModuleConstraints, ModuleVersion, ModuleVersionError};
 
@@ -52,15 +54,27 @@ impl ModuleRecord {
         };
         self.source == source.to_string() && self.version.as_ref().is_none_or(is_admitted)
     }
+}
 
-    fn render(&self, key: &str) -> String {
-        let version = match &self.version {
-            Some(version) => format!(",\"Version\":{}", quoted(&version.to_string())),
-            None => String::new(),
-        };
-        let (key, source, dir) = (quoted(key), quoted(&self.source), quoted(&self.dir));
-        format!("{{\"Key\":{key},\"Source\":{source}{version},\"Dir\":{dir}}}")
-    }
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct RawManifest {
+    #[serde(deserialize_with = "json::null_as_default")]
+    modules: Vec<RawRecord>,
+}
+
+/// The fields are in the order in which the tools write them.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct RawRecord {
+    #[serde(deserialize_with = "json::null_as_default")]
+    key: String,
+    #[serde(deserialize_with = "json::null_as_default")]
+    source: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    version: Option<String>,
+    #[serde(deserialize_with = "json::null_as_default")]
+    dir: String,
 }
 
 impl ModulesManifest {
@@ -70,11 +84,11 @@ impl ModulesManifest {
         if bytes.is_empty() {
             return Ok(Self { records });
         }
-        for node in Node::only(bytes)?.elements("Modules")? {
-            let key = node.text("Key")?;
-            let record = record(&node, &key, tool)?;
+        for raw in json::from_slice::<RawManifest>(bytes)?.modules {
+            let key = call_key(&raw.key);
+            let record = record(raw, tool)?;
             // Records with invalid keys cannot belong to any call.
-            let Some(key) = call_key(&key) else {
+            let Some(key) = key else {
                 continue;
             };
             if records.insert(key.clone(), record).is_some() {
@@ -86,14 +100,13 @@ impl ModulesManifest {
 
     /// The contents of the file: a single line without a line break at its end.
     pub fn render(&self) -> String {
-        let mut text = String::from("{\"Modules\":[");
-        for (index, (key, record)) in self.records.iter().enumerate() {
-            if index > 0 {
-                text.push(',');
-            }
-            text += &record.render(key);
-        }
-        text + "]}"
+        let raw = |(key, record): (&CallKey, &ModuleRecord)| RawRecord {
+            key: key.as_str().to_owned(),
+            source: record.source.clone(),
+            version: record.version.as_ref().map(ToString::to_string),
+            dir: record.dir.clone(),
+        };
+        json::to_go_string(&RawManifest { modules: self.records.iter().map(raw).collect() })
     }
 
     /// The keys of all records below `key`.
@@ -121,17 +134,14 @@ fn call_key(text: &str) -> Option<CallKey> {
     text.parse().ok()
 }
 
-fn record(node: &Node<'_>, key: &str, tool: Tool) -> Result<ModuleRecord, ModulesManifestError> {
-    let source = node.text("Source")?;
-    let version = node.text("Version")?;
-    let version = (!version.is_empty()).then(|| version.parse());
-    let version = version
-        .transpose()
-        .map_err(|source| ModulesManifestError::Version { key: key.to_owned(), source })?;
-    let dir = node.text("Dir")?;
+fn record(raw: RawRecord, tool: Tool) -> Result<ModuleRecord, ModulesManifestError> {
+    let RawRecord { key, source, version, dir } = raw;
+    let version = version.filter(|it| !it.is_empty()).map(|it| it.parse()).transpose();
+    let version =
+        version.map_err(|source| ModulesManifestError::Version { key: key.clone(), source })?;
     // The tools write only clean paths, but use any text as `path.module`.
     if !key.is_empty() && dir != clean_path(&dir) {
-        return Err(ModulesManifestError::Dir(key.to_owned()));
+        return Err(ModulesManifestError::Dir(key));
     }
     Ok(ModuleRecord {
         // An invalid source is kept as it is. It cannot be equal to the source of any call.
@@ -139,30 +149,6 @@ fn record(node: &Node<'_>, key: &str, tool: Tool) -> Result<ModuleRecord, Module
         version,
         dir: clean_path(&dir),
     })
-}
-
-/// A string as written by Go's JSON encoder: control characters and characters with a meaning in
-/// HTML are written as `\u00XX`.
-fn quoted(text: &str) -> String {
-    let mut quoted = String::with_capacity(text.len() + 2);
-    quoted.push('"');
-    for c in text.chars() {
-        match c {
-            '"' => quoted.push_str("\\\""),
-            '\\' => quoted.push_str("\\\\"),
-            '\n' => quoted.push_str("\\n"),
-            '\r' => quoted.push_str("\\r"),
-            '\t' => quoted.push_str("\\t"),
-            '\u{8}' => quoted.push_str("\\b"),
-            '\u{c}' => quoted.push_str("\\f"),
-            '&' | '<' | '>' | '\u{2028}' | '\u{2029}' | '\0'..='\u{1f}' => {
-                quoted.extend(format!("\\u{:04x}", u32::from(c)).chars());
-            }
-            c => quoted.push(c),
-        }
-    }
-    quoted.push('"');
-    quoted
 }
 
 #[derive(Debug, thiserror::Error)]

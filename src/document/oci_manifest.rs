@@ -12,9 +12,10 @@ use std::collections::BTreeMap;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use serde_json::{Value, json};
+use serde::de::IgnoredAny;
+use serde::{Deserialize, Serialize};
 
-use super::{JsonError, Node};
+use super::json::{self, JsonError};
 use crate::address::Platform;
 use crate::hash::Sha256Digest;
 
@@ -74,15 +75,11 @@ impl ArtifactType {
             }
         }
     }
-
-    /// The name of the list of what the manifest leads to.
-    fn list(self) -> &'static str {
-        if self == Self::Provider { "manifests" } else { "layers" }
-    }
 }
 
 /// What a manifest leads to.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "RawDescriptor", into = "RawDescriptor")]
 pub struct Descriptor {
     pub media_type: String,
     pub digest: Sha256Digest,
@@ -167,107 +164,135 @@ impl Descriptor {
     pub fn data(&self) -> Option<&[u8]> {
         self.data.as_deref()
     }
+}
 
-    fn read(node: &Node<'_>) -> Result<Self, JsonError> {
-        let text = |name| node.single(name)?.map(|it| it.as_text()).transpose();
-        let required = |name| Ok(text(name)?.unwrap_or_default());
-        let digest = required("digest")?;
-        let digest = digest.strip_prefix("sha256:").and_then(|hex| hex.parse().ok());
-        let digest = digest.ok_or_else(|| node.wrong("an object with a SHA-256 digest"))?;
-        let size = node.single("size")?.map(|it| it.as_integer()).transpose()?.unwrap_or_default();
-        let data = text("data")?.map(|text| STANDARD.decode(text).unwrap_or_default());
-        if data.as_ref().is_some_and(|it| Sha256Digest::of(it) != digest)
-            || node.single("urls")?.is_some()
-        {
-            return Err(node.wrong("an object that leads only to the content with its digest"));
-        }
-        let mut annotations = BTreeMap::new();
-        if let Some(all) = node.single("annotations")? {
-            // Others could fill the memory with small ones.
-            for name in [TITLE, H1] {
-                let value = all.members()?.remove(name).map(|it| it.as_text()).transpose()?;
-                annotations.extend(value.map(|value| (name.to_owned(), value)));
-            }
-        }
-        Ok(Self {
-            media_type: required("mediaType")?,
-            digest,
-            size: u64::try_from(size).map_err(|_| node.wrong("an object with a size"))?,
-            artifact_type: text("artifactType")?,
-            platform: node.single("platform")?.map(|it| platform(&it)).transpose()?.flatten(),
-            annotations,
-            data,
-        })
-    }
+/// The fields that tell manifests of OpenTofu from others.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct ManifestHeader {
+    media_type: Option<String>,
+    artifact_type: Option<String>,
+}
 
-    fn as_value(&self) -> Value {
-        let mut value = json!({
-            "mediaType": self.media_type,
-            "digest": format!("sha256:{}", self.digest),
-            "size": self.size,
-        });
-        if let Some(artifact_type) = &self.artifact_type {
-            value["artifactType"] = json!(artifact_type);
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct RawManifest {
+    #[serde(skip_deserializing)]
+    schema_version: u8,
+    media_type: String,
+    artifact_type: String,
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    config: Option<Descriptor>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    manifests: Option<Vec<Descriptor>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    layers: Option<Vec<Descriptor>>,
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    annotations: Option<BTreeMap<String, String>>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct RawDescriptor {
+    #[serde(deserialize_with = "json::null_as_default")]
+    media_type: String,
+    digest: String,
+    #[serde(deserialize_with = "json::null_as_default")]
+    size: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    artifact_type: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    platform: Option<RawPlatform>,
+    #[serde(
+        deserialize_with = "json::null_as_default",
+        skip_serializing_if = "BTreeMap::is_empty"
+    )]
+    annotations: BTreeMap<String, String>,
+    /// The content in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    data: Option<String>,
+    #[serde(skip_serializing)]
+    urls: Option<IgnoredAny>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct RawPlatform {
+    #[serde(deserialize_with = "json::null_as_default")]
+    os: String,
+    #[serde(deserialize_with = "json::null_as_default")]
+    architecture: String,
+    #[serde(rename = "os.version", deserialize_with = "json::null_as_default", skip_serializing)]
+    os_version: String,
+}
+
+impl TryFrom<RawDescriptor> for Descriptor {
+    type Error = &'static str;
+
+    fn try_from(raw: RawDescriptor) -> Result<Self, Self::Error> {
+        let RawDescriptor { media_type, size, artifact_type, annotations, .. } = raw;
+        let digest = raw.digest.strip_prefix("sha256:").and_then(|hex| hex.parse().ok());
+        let digest = digest.ok_or("`digest` must be a SHA-256 digest")?;
+        let data = raw.data.map(|text| STANDARD.decode(text).unwrap_or_default());
+        if data.as_ref().is_some_and(|it| Sha256Digest::of(it) != digest) || raw.urls.is_some() {
+            return Err("`data` or `urls` lead to other content than `digest`");
         }
-        if let Some(platform) = &self.platform {
-            value["platform"] = json!({ "os": platform.os(), "architecture": platform.arch() });
-        }
-        if !self.annotations.is_empty() {
-            value["annotations"] = json!(self.annotations);
-        }
-        if let Some(data) = &self.data {
-            value["data"] = json!(STANDARD.encode(data));
-        }
-        value
+        // OpenTofu skips entries for one version of an operating system.
+        let platform = raw.platform.filter(|it| it.os_version.is_empty());
+        let platform =
+            platform.and_then(|it| format!("{}_{}", it.os, it.architecture).parse().ok());
+        let annotations =
+            annotations.into_iter().filter(|(name, _)| name == TITLE || name == H1).collect();
+        Ok(Self { media_type, digest, size, artifact_type, platform, annotations, data })
     }
 }
 
-/// OpenTofu skips entries for one version of an operating system.
-fn platform(node: &Node<'_>) -> Result<Option<Platform>, JsonError> {
-    let text =
-        |name| Ok(node.single(name)?.map(|it| it.as_text()).transpose()?.unwrap_or_default());
-    let (os, architecture, version) = (text("os")?, text("architecture")?, text("os.version")?);
-    let platform = format!("{os}_{architecture}").parse().ok();
-    Ok(platform.filter(|_| version.is_empty()))
+impl From<Descriptor> for RawDescriptor {
+    fn from(descriptor: Descriptor) -> Self {
+        let Descriptor { media_type, digest, size, artifact_type, platform, annotations, data } =
+            descriptor;
+        let platform = platform.map(|it| RawPlatform {
+            os: it.os().to_owned(),
+            architecture: it.arch().to_owned(),
+            os_version: String::new(),
+        });
+        let (digest, data) = (format!("sha256:{digest}"), data.map(|it| STANDARD.encode(it)));
+        Self { media_type, digest, size, artifact_type, platform, annotations, data, urls: None }
+    }
 }
 
 impl OciManifest {
     /// Reads a manifest; `None` if it is of another kind, such as a container image.
     pub fn parse(document: &[u8]) -> Result<Option<Self>, JsonError> {
-        let root = Node::only(document)?;
-        let text = |name| root.single(name)?.map(|it| it.as_text()).transpose();
-        let (media_type, kind) = (text("mediaType")?, text("artifactType")?);
-        let kind = kind.as_deref().and_then(ArtifactType::parse);
+        let ManifestHeader { media_type, artifact_type } = json::from_slice(document)?;
+        let kind = artifact_type.as_deref().and_then(ArtifactType::parse);
         let Some(artifact_type) = kind.filter(|it| media_type.as_deref() == Some(it.media_type()))
         else {
             return Ok(None);
         };
-        root.single(artifact_type.list())?;
-        let content = root.elements(artifact_type.list())?;
-        let content = content.map(|node| Descriptor::read(&node)).collect::<Result<_, _>>()?;
-        let annotations = root.single("annotations")?;
-        let tag = annotations.and_then(|it| it.members().ok()?.remove(VERSION)?.as_text().ok());
-        Ok(Some(Self { artifact_type, content, tag }))
+        let RawManifest { manifests, layers, annotations, .. } = json::from_slice(document)?;
+        let content = if artifact_type == ArtifactType::Provider { manifests } else { layers };
+        let tag = annotations.and_then(|mut it| it.remove(VERSION));
+        Ok(Some(Self { artifact_type, content: content.unwrap_or_default(), tag }))
     }
 
+    /// Compact JSON with sorted keys, so that equal manifests have equal digests.
     pub fn render(&self) -> Vec<u8> {
-        let kind = self.artifact_type;
-        let content: Vec<Value> = self.content.iter().map(Descriptor::as_value).collect();
-        let mut value = json!({
-            "schemaVersion": 2,
-            "mediaType": kind.media_type(),
-            "artifactType": kind.name(),
-        });
-        value[kind.list()] = json!(content);
-        if let Some(tag) = &self.tag {
-            value["annotations"] = json!({ VERSION: tag });
-        }
-        if kind != ArtifactType::Provider {
+        let mut raw = RawManifest {
+            schema_version: 2,
+            media_type: self.artifact_type.media_type().to_owned(),
+            artifact_type: self.artifact_type.name().to_owned(),
+            annotations: self.tag.clone().map(|tag| [(VERSION.to_owned(), tag)].into()),
+            ..RawManifest::default()
+        };
+        if self.artifact_type == ArtifactType::Provider {
+            raw.manifests = Some(self.content.clone());
+        } else {
             let (digest, size) = (Sha256Digest::of(EMPTY_CONFIG), EMPTY_CONFIG.len() as u64);
-            value["config"] =
-                Descriptor::new(EMPTY, digest, size).with_data(EMPTY_CONFIG).as_value();
+            raw.config = Some(Descriptor::new(EMPTY, digest, size).with_data(EMPTY_CONFIG));
+            raw.layers = Some(self.content.clone());
         }
-        value.to_string().into_bytes()
+        serde_json::json!(raw).to_string().into_bytes()
     }
 
     /// Whether OpenTofu finds a package in the manifest or index.

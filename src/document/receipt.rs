@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 
-use super::record::parse;
-use super::{JsonDocumentError, PackageId, Withheld};
+use super::json::from_slice;
+use super::{JsonError, PackageId, Withheld};
 use crate::address::ProviderAddr;
 use crate::version::Version;
 
@@ -48,13 +48,13 @@ struct VersionRow {
 
 impl Receipt {
     /// Rows that cannot be read are left out, so that what they name is sent again.
-    pub fn parse(document: &[u8]) -> Result<Self, JsonDocumentError> {
-        let Document { command, packages, mirrored } = parse(document)?;
+    pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
+        let Document { command, packages, mirrored } = from_slice(document)?;
         if command != "list" {
-            return Err(JsonDocumentError::Invalid {
-                place: "command".to_owned(),
-                source: format!("expected the output of `list`, not of `{command}`").into(),
-            });
+            return Err(JsonError::invalid(
+                "command",
+                &format!("expected the output of `list`, not of `{command}`"),
+            ));
         }
         let mut receipt = Self::default();
         for row in packages {

@@ -12,10 +12,10 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 use url::Url;
 
-use super::{JsonDocumentError, SigningKey, Verdict};
+use super::json::{self, shortened};
+use super::{JsonError, SigningKey, Verdict};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::secret::RedactedUrl;
 
@@ -83,14 +83,15 @@ impl Record {
             signed_at: self.signed_at,
             release: self.release.as_deref().map(ReleaseDocument::of),
         };
-        format!("{:#}", json!(document))
+        format!("{:#}", serde_json::json!(document))
     }
 
     /// Refuses texts that are far longer than real ones.
-    fn of_bounded_size(self) -> Result<Self, JsonDocumentError> {
+    fn of_bounded_size(self) -> Result<Self, JsonError> {
         let h1 = self.h1.as_str();
-        let texts = json!([self.filename, h1, self.verdict, self.protocols]).to_string();
-        if texts.len() > LONGEST_TEXTS { Err(JsonDocumentError::TooManyValues) } else { Ok(self) }
+        let texts =
+            serde_json::json!([self.filename, h1, self.verdict, self.protocols]).to_string();
+        if texts.len() > LONGEST_TEXTS { Err(JsonError::TooManyValues) } else { Ok(self) }
     }
 }
 
@@ -109,8 +110,8 @@ pub struct RecordReader {
 }
 
 impl RecordReader {
-    pub fn read(&mut self, document: &[u8]) -> Result<Record, JsonDocumentError> {
-        let document: Document = parse(document)?;
+    pub fn read(&mut self, document: &[u8]) -> Result<Record, JsonError> {
+        let document: Document = json::from_slice(document)?;
         check_format_version(&document.format_version)?;
         let release = document.release.map(ReleaseDocument::read).transpose()?;
         Record {
@@ -187,8 +188,9 @@ impl ReleaseDocument {
         }
     }
 
-    fn read(self) -> Result<Release, JsonDocumentError> {
-        let decode = |place, text| STANDARD.decode(text).map_err(|error| invalid(place, error));
+    fn read(self) -> Result<Release, JsonError> {
+        let decode =
+            |path, text| STANDARD.decode(text).map_err(|error| JsonError::invalid(path, &error));
         Ok(Release {
             shasums: decode("release.shasums", self.shasums)?,
             signature: decode("release.signature", self.signature)?,
@@ -200,39 +202,19 @@ impl ReleaseDocument {
     }
 }
 
-/// Parses a document of which this program knows all members. Others are ignored.
-pub(super) fn parse<'d, T: Deserialize<'d>>(document: &'d [u8]) -> Result<T, JsonDocumentError> {
-    serde_json::from_slice(document).map_err(|source| {
-        if source.is_data() {
-            JsonDocumentError::Unexpected { source: serde::de::Error::custom(shortened(&source)) }
-        } else {
-            JsonDocumentError::Syntax { source }
-        }
-    })
-}
-
 /// Accepts every minor version of the known major version.
-pub(super) fn check_format_version(found: &str) -> Result<(), JsonDocumentError> {
+pub(super) fn check_format_version(found: &str) -> Result<(), JsonError> {
     match found.split_once('.') {
         Some((KNOWN_MAJOR, _)) => Ok(()),
-        _ => Err(JsonDocumentError::FormatVersion { found: shortened(&found) }),
+        _ => Err(JsonError::FormatVersion { found: shortened(&found) }),
     }
 }
 
-pub(super) fn text<T>(place: &str, text: &str) -> Result<T, JsonDocumentError>
+pub(super) fn text<T>(path: &str, text: &str) -> Result<T, JsonError>
 where
     T: std::str::FromStr<Err: std::error::Error + Send + Sync + 'static>,
 {
-    text.parse().map_err(|error| invalid(place, error))
-}
-
-fn invalid(place: &str, source: impl std::error::Error) -> JsonDocumentError {
-    JsonDocumentError::Invalid { place: place.to_owned(), source: shortened(&source).into() }
-}
-
-/// Errors quote values, and a run keeps an error for each record.
-fn shortened(text: &impl ToString) -> String {
-    text.to_string().chars().take(300).collect()
+    text.parse().map_err(|error| JsonError::invalid(path, &error))
 }
 
 #[cfg(test)]
@@ -287,14 +269,14 @@ mod tests {
     #[test]
     fn record_of_another_shape_is_refused_with_its_place() {
         let good = record(1).render();
-        assert_eq!(refused("{ mine"), "the document is not JSON");
-        assert_eq!(refused("{}"), "the document has other members than expected");
+        assert_eq!(refused("{ mine"), "not valid JSON");
+        assert_eq!(refused("{}"), "the document has an unexpected structure");
         let later = good.replace("\"1.0\"", "\"2.0\"");
         assert!(refused(&later).contains("format version `2.0`"));
         let digest = good.replace(&record(1).sha256.to_string(), "x");
         assert_eq!(refused(&digest), "`sha256` is invalid");
         let verdict = good.replace("\"signed\"", "\"perfect\"");
-        assert_eq!(refused(&verdict), "the document has other members than expected");
+        assert_eq!(refused(&verdict), "`verdict.kind` is invalid");
     }
 
     #[test]

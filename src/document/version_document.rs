@@ -9,27 +9,32 @@
 //!   whether to use it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
-use serde_json::Value;
+use serde::de::{IgnoredAny, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
 
-use super::json::{self, JsonDocumentError, Members, Object};
+use super::json::{self, JsonError};
 use crate::address::Platform;
 use crate::hash::PackageHash;
 
 /// `VERSION.json`: the archives of a version in a mirror.
-#[derive(Debug, Clone, PartialEq, Default)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct VersionDocument {
     /// The archive of each available platform.
+    #[serde(default, deserialize_with = "archives")]
     pub archives: BTreeMap<Platform, ArchiveEntry>,
 }
 
 /// A mirror's entry for one archive.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ArchiveEntry {
     /// The URL of the archive. It may be relative to the document, or absolute and on any host.
     pub url: String,
     /// The hashes of the archive. If empty, nothing is claimed. Only `h1:` and `zh:` count, and one
     /// match is enough (facts 8.7).
+    #[serde(default, deserialize_with = "json::null_as_default")]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub hashes: Vec<PackageHash>,
 }
 
@@ -39,26 +44,6 @@ impl ArchiveEntry {
         let hashes: BTreeSet<PackageHash> = hashes.into_iter().collect();
         Self { url: url.into(), hashes: hashes.into_iter().collect() }
     }
-
-    fn of(mut object: Object) -> Result<Self, JsonDocumentError> {
-        let url = object.take_required_text("url")?;
-        let hashes = object
-            .take_texts("hashes")?
-            .iter()
-            .map(|text| text.parse().map_err(|error| object.invalid("hashes", error)))
-            .collect::<Result<_, _>>()?;
-        Ok(Self { url, hashes })
-    }
-
-    fn as_value(&self) -> Value {
-        let mut members = Members::new();
-        members.insert("url".to_owned(), Value::from(self.url.as_str()));
-        if !self.hashes.is_empty() {
-            let hashes: Value = self.hashes.iter().map(PackageHash::as_str).collect();
-            members.insert("hashes".to_owned(), hashes);
-        }
-        json::as_value(members)
-    }
 }
 
 impl VersionDocument {
@@ -66,33 +51,45 @@ impl VersionDocument {
     ///
     /// Refuses an archive without `url`. The tools read a missing `url` as that of the document
     /// itself, which cannot be unpacked.
-    pub fn parse(document: &[u8]) -> Result<Self, JsonDocumentError> {
-        let mut object = Object::parse(document)?;
-        let mut parsed = Self::default();
-        if let Some(archives) = object.take_object("archives")? {
-            parsed.read_archives(archives)?;
-        }
-        Ok(parsed)
+    pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
+        json::from_first_value(document)
     }
 
-    fn read_archives(&mut self, archives: Object) -> Result<(), JsonDocumentError> {
-        let place = archives.place_of("");
-        for (key, value) in archives.rest() {
-            let Ok(platform) = key.parse::<Platform>() else {
-                continue;
-            };
-            let entry = ArchiveEntry::of(Object::of(format!("{place}{key}"), value)?)?;
-            self.archives.insert(platform, entry);
-        }
-        Ok(())
-    }
-
-    /// The text as the tools write it.
+    /// The text as the tools write it, with keys in byte order.
     pub fn render(&self) -> String {
-        let archives = self.archives.iter();
-        let archives = archives.map(|(platform, it)| (platform.to_string(), it.as_value()));
-        let archives = json::as_value(archives.collect());
-        json::render([("archives".to_owned(), archives)].into())
+        format!("{:#}", serde_json::json!(self))
+    }
+}
+
+/// Skips the members whose keys are not platforms, whatever their values are.
+fn archives<'de, D: Deserializer<'de>>(
+    value: D,
+) -> Result<BTreeMap<Platform, ArchiveEntry>, D::Error> {
+    value.deserialize_any(Archives)
+}
+
+struct Archives;
+
+impl<'de> Visitor<'de> for Archives {
+    type Value = BTreeMap<Platform, ArchiveEntry>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_unit<E>(self) -> Result<Self::Value, E> {
+        Ok(BTreeMap::new())
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+        let mut archives = BTreeMap::new();
+        while let Some(key) = map.next_key::<String>()? {
+            match key.parse() {
+                Ok(platform) => _ = archives.insert(platform, map.next_value()?),
+                Err(_) => _ = map.next_value::<IgnoredAny>()?,
+            }
+        }
+        Ok(archives)
     }
 }
 
@@ -116,17 +113,16 @@ mod tests {
 
     #[test]
     fn null_archive_is_refused_with_its_platform() {
-        let message = "expected an object in `archives.linux_amd64`, found null";
+        let message = "`archives.linux_amd64` is invalid";
         assert_eq!(refused(r#"{"archives":{"linux_amd64":null}}"#), message);
     }
 
     #[test]
     fn archives_without_url_or_with_bare_hashes_are_refused() {
-        let message = "`archives.linux_amd64.url` is missing";
+        let message = "`archives.linux_amd64` is invalid";
         assert_eq!(refused(r#"{"archives":{"linux_amd64":{"hashes":[]}}}"#), message);
-        let message = "`archives.linux_amd64.hashes` is invalid";
+        let message = "`archives.linux_amd64.hashes[0]` is invalid";
         assert_eq!(refused(r#"{"archives":{"linux_amd64":{"url":"a","hashes":["x"]}}}"#), message);
-        let message = "expected a string in `archives.linux_amd64.hashes[0]`, found a number";
         assert_eq!(refused(r#"{"archives":{"linux_amd64":{"url":"a","hashes":[1]}}}"#), message);
     }
 

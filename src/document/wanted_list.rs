@@ -8,8 +8,9 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::JsonDocumentError;
-use super::record::{check_format_version, parse};
+use super::JsonError;
+use super::json::from_slice;
+use super::record::check_format_version;
 use crate::address::ProviderAddr;
 use crate::hash::Sha256Digest;
 use crate::version::Version;
@@ -65,8 +66,8 @@ fn absorb(versions: &mut WantedVersions, other: WantedVersions) {
 
 impl WantedList {
     /// Names that do not parse are left out: they name nothing that a mirror has.
-    pub fn parse(document: &[u8]) -> Result<Self, JsonDocumentError> {
-        let document: Document = parse(document)?;
+    pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
+        let document: Document = from_slice(document)?;
         check_format_version(&document.format_version)?;
         let by = document.by.into_iter().filter(|(name, _)| name.len() <= LONGEST_NAME);
         let by = by.map(|(name, wanted)| (name, versions(&wanted)));

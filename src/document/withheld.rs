@@ -11,9 +11,10 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::JsonDocumentError;
+use super::JsonError;
+use super::json::from_slice;
 use super::project_file::minute;
-use super::record::{check_format_version, parse};
+use super::record::check_format_version;
 
 const FORMAT_VERSION: &str = "1.0";
 const LONGEST_REASON: usize = 300;
@@ -55,8 +56,8 @@ impl Withheld {
         }
     }
 
-    pub fn parse(document: &[u8]) -> Result<Self, JsonDocumentError> {
-        let document: Document = parse(document)?;
+    pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
+        let document: Document = from_slice(document)?;
         check_format_version(&document.format_version)?;
         Ok(match document.withheld {
             Self::Denied { reason } => Self::denied(reason.as_deref()),

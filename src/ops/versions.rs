@@ -42,7 +42,7 @@ pub async fn list_versions(
 /// Reports the registry's warnings, and the versions that were skipped.
 pub(super) fn tell_oddities(
     addr: &ProviderAddr,
-    answer: &crate::document::VersionsAnswer,
+    answer: &crate::document::AvailableVersions,
     reporter: &dyn Reporter,
 ) {
     for warning in &answer.warnings {

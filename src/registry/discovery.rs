@@ -7,24 +7,20 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use serde_json::Value;
 use url::Url;
 
 use crate::address::{Hostname, Tool};
 use crate::auth::Credentials;
 use crate::config::{HostServices, ServiceValue};
-use crate::document::Node;
 use crate::http::{Answer, Client, GetRequest, Memo, RetryPolicy};
 use crate::registry::json_setting::json_of_setting;
 use crate::registry::media_type::media_type;
+use crate::registry::services::LOGIN;
 use crate::registry::{DiscoveryError, Services};
 use crate::secret::{RedactedUrl, Secret, hide_tokens_in_path};
 
 /// `terraform` and `tofu` refuse longer documents (facts/providers 1.9).
 const DOCUMENT_CAP: u64 = 1 << 20;
-
-/// The only service whose value is not just a URL.
-const LOGIN: &str = "login.v1";
 
 /// Asks hosts for their services and caches the answers.
 #[derive(Debug)]
@@ -96,8 +92,7 @@ impl DiscoveryClient {
         }
         let answer = self.ask(host, url).await?;
         let services = read(host, &answer)?;
-        let login = login(&answer);
-        Ok(services.found_by(answer.hops).with_login(login))
+        Ok(services.found_by(answer.hops))
     }
 
     async fn ask(&self, host: &Hostname, url: Url) -> Result<Answer, DiscoveryError> {
@@ -117,19 +112,6 @@ impl DiscoveryClient {
             source: Box::new(source),
         })
     }
-}
-
-/// The value of `login.v1` in a valid document. A 404 answer offers no services, whatever its body
-/// says.
-fn login(answer: &Answer) -> Option<Value> {
-    if answer.status != 200 {
-        return None;
-    }
-    let document = Node::only(&answer.body).ok()?;
-    let value = document.members().ok()?.remove(LOGIN)?;
-    // A value too deep for the parser becomes null, so that `login` reports that it is not an
-    // object.
-    Some(value.as_value().unwrap_or(Value::Null))
 }
 
 fn text(value: &ServiceValue) -> Option<String> {

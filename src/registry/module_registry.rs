@@ -17,7 +17,7 @@ use jiff::Timestamp;
 use url::Url;
 
 use crate::address::{Hostname, ModuleAddr, ModuleSource, RemoteModule, Tool};
-use crate::document::{JsonError, ModuleDownloadAnswer, ModuleVersionsAnswer, ServicePath};
+use crate::document::{AvailableModuleVersions, JsonError, ModuleDownloadResponse, ServicePath};
 use crate::http::{Answer, Client, Memo, RetryPolicy, SpecifiedBy, is_same_realm, may_refer_to};
 use crate::registry::call::{Call, Caller, Reply};
 use crate::registry::{
@@ -55,7 +55,7 @@ pub struct DirectArchive {
 #[derive(Debug)]
 pub struct ModuleRegistryClient {
     caller: Caller,
-    versions: Memo<ModuleAddr, ModuleVersionsAnswer>,
+    versions: Memo<ModuleAddr, AvailableModuleVersions>,
     locations: Memo<(ModuleAddr, String, Tool), ModuleLocation>,
     published: Memo<(ModuleAddr, String), Option<Timestamp>>,
 }
@@ -84,7 +84,7 @@ impl ModuleRegistryClient {
     pub async fn available_versions(
         &self,
         addr: &ModuleAddr,
-    ) -> Result<Arc<ModuleVersionsAnswer>, ModuleRegistryError> {
+    ) -> Result<Arc<AvailableModuleVersions>, ModuleRegistryError> {
         let ask = || self.ask_versions(addr);
         self.versions.get_or_ask(addr.clone(), ask).await
     }
@@ -125,7 +125,7 @@ impl ModuleRegistryClient {
     async fn ask_versions(
         &self,
         addr: &ModuleAddr,
-    ) -> Result<ModuleVersionsAnswer, ModuleRegistryError> {
+    ) -> Result<AvailableModuleVersions, ModuleRegistryError> {
         let what = format!("the versions of module `{addr}`");
         let reply = self.call(addr, "versions", what, VERSIONS_CAP).await?;
         if reply.is_not_found() {
@@ -135,7 +135,7 @@ impl ModuleRegistryClient {
             });
         }
         reply.expect(&[200])?;
-        let parsed = ModuleVersionsAnswer::parse(&reply.answer.body);
+        let parsed = AvailableModuleVersions::parse(&reply.answer.body);
         let parsed = parsed.map_err(|source| reply.malformed(source))?;
         if let Some(answer) = &parsed {
             tell_unparsable(addr, answer);
@@ -226,7 +226,7 @@ impl ModuleRegistryClient {
 
 /// Warns about versions that cannot be parsed. They are skipped, as in `terraform` and `tofu`
 /// (facts 3.4).
-fn tell_unparsable(addr: &ModuleAddr, answer: &ModuleVersionsAnswer) {
+fn tell_unparsable(addr: &ModuleAddr, answer: &AvailableModuleVersions) {
     for text in &answer.unparsable {
         let text = excerpt(text, 60).replace(char::is_control, "");
         log::warn!("skipped an invalid version of module `{addr}`: `{text}`");
@@ -235,15 +235,15 @@ fn tell_unparsable(addr: &ModuleAddr, answer: &ModuleVersionsAnswer) {
 
 /// Reads the location. `terraform` uses only the header. `tofu` uses the body of a 200 answer, and
 /// the header if the body has no location (facts 2.3).
-fn named_location(answer: &Answer, tool: Tool) -> Result<ModuleDownloadAnswer, JsonError> {
+fn named_location(answer: &Answer, tool: Tool) -> Result<ModuleDownloadResponse, JsonError> {
     let in_header = answer.header(LOCATION_HEADER).unwrap_or_default().to_owned();
     if tool == Tool::Tofu && answer.status == 200 {
-        let body = ModuleDownloadAnswer::parse(&answer.body)?;
+        let body = ModuleDownloadResponse::parse(&answer.body)?;
         if !body.location.is_empty() {
             return Ok(body);
         }
     }
-    Ok(ModuleDownloadAnswer { location: in_header, direct: None })
+    Ok(ModuleDownloadResponse { location: in_header, direct: None })
 }
 
 /// Resolves a location relative to the URL of the request, before redirects. The URL that has `answered`

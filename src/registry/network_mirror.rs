@@ -18,7 +18,7 @@ use url::Url;
 
 use crate::address::{Hostname, ProviderAddr};
 use crate::auth::Credentials;
-use crate::document::{ArchiveEntry, JsonDocumentError, MirrorIndex, PackageId, VersionDocument};
+use crate::document::{ArchiveEntry, JsonError, MirrorIndex, PackageId, VersionDocument};
 use crate::hash::PackageHash;
 use crate::http::{Answer, Client, GetRequest, Memo, RetryPolicy, may_refer_to};
 use crate::registry::NetworkMirrorError;
@@ -213,7 +213,7 @@ fn success(answer: Answer, what: &str) -> Result<Answer, NetworkMirrorError> {
     Err(NetworkMirrorError::ContentType { url, got })
 }
 
-fn malformed(answer: &Answer, what: &str, source: JsonDocumentError) -> NetworkMirrorError {
+fn malformed(answer: &Answer, what: &str, source: JsonError) -> NetworkMirrorError {
     NetworkMirrorError::Malformed {
         what: what.to_owned(),
         url: RedactedUrl::of(&answer.final_url),

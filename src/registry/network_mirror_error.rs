@@ -1,7 +1,7 @@
 //! Errors from network mirrors.
 
 use crate::address::{Hostname, Platform, ProviderAddr};
-use crate::document::{JsonDocumentError, PackageId};
+use crate::document::{JsonError, PackageId};
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::http::HttpError;
 use crate::registry::discovery_error::token_hint;
@@ -61,7 +61,7 @@ pub enum NetworkMirrorError {
         /// After redirects.
         url: RedactedUrl,
         #[source]
-        source: JsonDocumentError,
+        source: JsonError,
     },
     #[error("the network mirror returned `{got}` as `url` of {id}, expected an http or https URL")]
     BadUrl {

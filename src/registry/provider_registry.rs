@@ -12,7 +12,8 @@ use url::Url;
 
 use crate::address::{Platform, ProviderAddr};
 use crate::document::{
-    OfferedVersion, PackageAnswer, PackageId, ReportedPackage, Shasums, SigningKey, VersionsAnswer,
+    AvailableVersions, OfferedVersion, PackageId, PackageResponse, ReportedPackage, Shasums,
+    SigningKey,
 };
 use crate::hash::Sha256Digest;
 use crate::http::{Client, Memo, RetryPolicy};
@@ -53,7 +54,7 @@ pub struct PackageOffer {
 #[derive(Debug)]
 pub struct ProviderRegistryClient {
     caller: Caller,
-    known: Memo<ProviderAddr, VersionsAnswer>,
+    known: Memo<ProviderAddr, AvailableVersions>,
 }
 
 impl ProviderRegistryClient {
@@ -78,7 +79,7 @@ impl ProviderRegistryClient {
     pub async fn available_versions(
         &self,
         addr: &ProviderAddr,
-    ) -> Result<Arc<VersionsAnswer>, RegistryError> {
+    ) -> Result<Arc<AvailableVersions>, RegistryError> {
         let ask = || self.ask_versions(addr);
         self.known.get_or_ask(addr.clone(), ask).await
     }
@@ -99,7 +100,7 @@ impl ProviderRegistryClient {
             return Err(self.explain_missing(id).await);
         }
         reply.expect(&[200])?;
-        let parsed = PackageAnswer::parse(&reply.answer.body);
+        let parsed = PackageResponse::parse(&reply.answer.body);
         let parsed = parsed.map_err(|source| reply.malformed(source))?;
         self.check_protocols(id, &parsed.protocols).await?;
         offer(id, parsed, &reply.answer.final_url)
@@ -124,7 +125,7 @@ impl ProviderRegistryClient {
         Ok(self.caller.document(url, what, Shasums::LARGEST).await?)
     }
 
-    async fn ask_versions(&self, addr: &ProviderAddr) -> Result<VersionsAnswer, RegistryError> {
+    async fn ask_versions(&self, addr: &ProviderAddr) -> Result<AvailableVersions, RegistryError> {
         let what = format!("the versions of `{addr}`");
         let path = format!("{}/{}/versions", addr.namespace(), addr.ty());
         let reply = self.call(addr, path, what, VERSIONS_CAP).await?;
@@ -132,7 +133,7 @@ impl ProviderRegistryClient {
             return Err(RegistryError::NoSuchProvider { addr: addr.clone(), url: reply.url() });
         }
         reply.expect(&[200])?;
-        let versions = VersionsAnswer::parse(&reply.answer.body);
+        let versions = AvailableVersions::parse(&reply.answer.body);
         Ok(versions.map_err(|source| reply.malformed(source))?)
     }
 
@@ -210,7 +211,11 @@ fn without(platforms: &[Platform], missing: &Platform) -> Vec<Platform> {
 }
 
 /// Checks the answer in the order of facts/providers 2.10.
-fn offer(id: &PackageId, answer: PackageAnswer, base: &Url) -> Result<PackageOffer, RegistryError> {
+fn offer(
+    id: &PackageId,
+    answer: PackageResponse,
+    base: &Url,
+) -> Result<PackageOffer, RegistryError> {
     if answer.os != id.platform.os() || answer.arch != id.platform.arch() {
         let got = format!("{}_{}", answer.os, answer.arch);
         return Err(RegistryError::WrongPlatform { id: Box::new(id.clone()), got });
@@ -225,7 +230,7 @@ fn offer(id: &PackageId, answer: PackageAnswer, base: &Url) -> Result<PackageOff
         signature_url: resolve(id, base, "shasums_signature_url", &answer.shasums_signature_url)?,
         protocols: answer.protocols,
         filename: answer.filename,
-        signing_keys: answer.signing_keys,
+        signing_keys: answer.signing_keys.into(),
         packages: answer.packages,
     })
 }

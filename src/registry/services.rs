@@ -7,11 +7,14 @@ use url::Url;
 
 use crate::address::Hostname;
 use crate::document::{
-    JsonError, LoginService, LoginServiceError, Node, keeps_secrets, resolve_service_url,
+    JsonError, LoginService, LoginServiceError, json, keeps_secrets, resolve_service_url,
 };
 use crate::http::may_refer_to;
 use crate::registry::DiscoveryError;
 use crate::secret::{RedactedUrl, excerpt};
+
+/// The only service whose value is not just a URL.
+pub(super) const LOGIN: &str = "login.v1";
 
 /// The id of a service: its name, `.v`, and the version of its protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -113,13 +116,11 @@ impl Services {
     /// Parses a discovery document from the URL `base`: a single object, or `null` (facts/providers
     /// 1.10).
     pub fn parse(host: Hostname, base: Url, document: &[u8]) -> Result<Self, JsonError> {
-        let document = Node::only(document)?;
-        if document.is_null() {
-            return Ok(Self::new(host, base, BTreeMap::new()));
-        }
-        let members = document.members()?.into_iter();
-        let values = members.map(|(key, value)| (key, value.as_text().ok())).collect();
-        Ok(Self::new(host, base, values))
+        let members: Option<BTreeMap<String, Value>> = json::from_slice(document)?;
+        let members = members.unwrap_or_default();
+        let login = members.get(LOGIN).cloned();
+        let values = members.into_iter().map(|(id, it)| (id, it.as_str().map(str::to_owned)));
+        Ok(Self::new(host, base, values.collect()).with_login(login))
     }
 
     /// The URL of `service`, with relative values resolved and the fragment dropped.

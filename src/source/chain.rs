@@ -14,7 +14,7 @@ use jiff::Timestamp;
 
 use crate::address::ProviderAddr;
 use crate::config::cli_config::InstallationMethod;
-use crate::document::{OfferedVersion, PackageId, Verdict, VersionsAnswer, Voucher};
+use crate::document::{AvailableVersions, OfferedVersion, PackageId, Verdict, Voucher};
 use crate::source::{FilesystemMirrorSource, LayoutUse, Owner, PackageMeta, Source, SourceError};
 use crate::version::Version;
 
@@ -87,7 +87,7 @@ impl SourceChain {
         self.links.iter().any(is_registry) && !serving.iter().any(|link| is_registry(link))
     }
 
-    async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<VersionsAnswer>, SourceError> {
+    async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
         let serving = self.serving(addr).await?;
         let hides_registry = self.hides_registry(&serving);
         let mut union = Union::default();
@@ -202,11 +202,11 @@ async fn not_in(dirs: &[PathBuf], addr: &ProviderAddr) -> Service {
 #[derive(Debug, Default)]
 struct Union {
     versions: BTreeMap<Version, OfferedVersion>,
-    words: VersionsAnswer,
+    words: AvailableVersions,
 }
 
 impl Union {
-    fn add(&mut self, answer: &VersionsAnswer) {
+    fn add(&mut self, answer: &AvailableVersions) {
         for offer in &answer.versions {
             let known = self.versions.get_mut(&offer.version);
             let Some(known) = known else {
@@ -234,8 +234,8 @@ impl Union {
         self.words.unparsable_count += answer.unparsable_count;
     }
 
-    fn answer(self) -> VersionsAnswer {
-        VersionsAnswer { versions: self.versions.into_values().collect(), ..self.words }
+    fn answer(self) -> AvailableVersions {
+        AvailableVersions { versions: self.versions.into_values().collect(), ..self.words }
     }
 }
 
@@ -288,7 +288,7 @@ impl Source for SourceChain {
     fn available_versions<'a>(
         &'a self,
         addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<VersionsAnswer>, SourceError>> {
+    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
         self.versions(addr).boxed()
     }
 

@@ -12,8 +12,8 @@ use url::Url;
 use crate::address::{Platform, ProviderAddr, Tool};
 use crate::disk::TreeFile;
 use crate::document::{
-    PackageId, Published, RefusedRelease, ReportedPackage, ShasumsError, SignerFacts, Verdict,
-    VersionsAnswer, Voucher,
+    AvailableVersions, PackageId, Published, RefusedRelease, ReportedPackage, ShasumsError,
+    SignerFacts, Verdict, Voucher,
 };
 use crate::hash::{HashScheme, PackageHash, Sha256Digest};
 use crate::package::{Expectation, RegistryExpectation, Reported, seconds_since_1970};
@@ -26,7 +26,7 @@ pub trait Source: Send + Sync + fmt::Debug {
     fn available_versions<'a>(
         &'a self,
         addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<VersionsAnswer>, SourceError>>;
+    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>>;
 
     /// Where package `id` is and how to verify it.
     fn package_meta<'a>(

@@ -10,7 +10,7 @@ use futures_util::future::{BoxFuture, FutureExt};
 use crate::address::ProviderAddr;
 use crate::disk::{Boundary, Clients, FileTree, RootedPath, TreeFile, on_blocking_pool};
 use crate::document::{
-    ArchiveEntry, OfferedVersion, PackageId, Verdict, VersionDocument, VersionsAnswer, Voucher,
+    ArchiveEntry, AvailableVersions, OfferedVersion, PackageId, Verdict, VersionDocument, Voucher,
     packed_name,
 };
 use crate::source::contract::only_digest;
@@ -64,7 +64,7 @@ impl FilesystemMirrorSource {
         Ok(on_blocking_pool(move || search(&tree, &addr)).await?)
     }
 
-    async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<VersionsAnswer>, SourceError> {
+    async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
         let mut versions: BTreeMap<_, OfferedVersion> = BTreeMap::new();
         for package in self.packages(addr).await? {
             let offer = versions.entry(package.version.clone()).or_insert_with(|| OfferedVersion {
@@ -83,9 +83,9 @@ impl FilesystemMirrorSource {
                 dir: self.root(),
             });
         }
-        Ok(Arc::new(VersionsAnswer {
+        Ok(Arc::new(AvailableVersions {
             versions: versions.into_values().collect(),
-            ..VersionsAnswer::default()
+            ..AvailableVersions::default()
         }))
     }
 
@@ -181,7 +181,7 @@ impl Source for FilesystemMirrorSource {
     fn available_versions<'a>(
         &'a self,
         addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<VersionsAnswer>, SourceError>> {
+    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
         self.versions(addr).boxed()
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, FutureExt};
 
 use crate::address::ProviderAddr;
-use crate::document::{OfferedVersion, PackageId, Verdict, VersionsAnswer, Voucher};
+use crate::document::{AvailableVersions, OfferedVersion, PackageId, Verdict, Voucher};
 use crate::registry::NetworkMirrorClient;
 use crate::source::contract::only_digest;
 use crate::source::{HashTrust, Owner, PackageLocation, PackageMeta, Proof, Source, SourceError};
@@ -25,7 +25,7 @@ impl NetworkMirrorSource {
         Self { client, trust }
     }
 
-    async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<VersionsAnswer>, SourceError> {
+    async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
         let index = self.client.index(addr).await?;
         let unreadable = || index.unreadable.iter();
         let offer = |version| OfferedVersion {
@@ -34,11 +34,11 @@ impl NetworkMirrorSource {
             platforms: Vec::new(),
             discovered: None,
         };
-        Ok(Arc::new(VersionsAnswer {
+        Ok(Arc::new(AvailableVersions {
             versions: index.versions.iter().cloned().map(offer).collect(),
             unparsable: unreadable().take(TOLD).cloned().collect(),
             unparsable_count: unreadable().count(),
-            ..VersionsAnswer::default()
+            ..AvailableVersions::default()
         }))
     }
 
@@ -65,7 +65,7 @@ impl Source for NetworkMirrorSource {
     fn available_versions<'a>(
         &'a self,
         addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<VersionsAnswer>, SourceError>> {
+    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
         self.versions(addr).boxed()
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, FutureExt, ready};
 
 use crate::address::{ProviderAddr, Tool};
-use crate::document::{PackageId, Verdict, VersionsAnswer, Voucher};
+use crate::document::{AvailableVersions, PackageId, Verdict, Voucher};
 use crate::package::Enforcement;
 use crate::source::origin::origin_could_prove;
 use crate::source::{PackageMeta, Source, SourceError};
@@ -40,7 +40,7 @@ impl Source for OfflineSource {
     fn available_versions<'a>(
         &'a self,
         _addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<VersionsAnswer>, SourceError>> {
+    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
         ready(Err(SourceError::Offline)).boxed()
     }
 

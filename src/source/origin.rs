@@ -9,7 +9,7 @@ use jiff::Timestamp;
 
 use crate::address::{Platform, ProviderAddr, Tool};
 use crate::document::{
-    FileNames, PackageId, Release, Shasums, SigningKey, Verdict, VersionsAnswer, Voucher,
+    AvailableVersions, FileNames, PackageId, Release, Shasums, SigningKey, Verdict, Voucher,
 };
 use crate::http::Memo;
 use crate::package::{Enforcement, Revocations, SealedShasums, SigningPolicy, revoked_keys};
@@ -146,7 +146,7 @@ impl Source for OriginSource {
     fn available_versions<'a>(
         &'a self,
         addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<VersionsAnswer>, SourceError>> {
+    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
         async { Ok(self.registry.available_versions(addr).await?) }.boxed()
     }
 

@@ -11,7 +11,7 @@ use futures_util::future::{BoxFuture, FutureExt};
 use jiff::Timestamp;
 
 use crate::address::ProviderAddr;
-use crate::document::{PackageId, RefusedRelease, Verdict, VersionsAnswer, Voucher};
+use crate::document::{AvailableVersions, PackageId, RefusedRelease, Verdict, Voucher};
 use crate::source::{PackageMeta, ReleasePolicy, Source, SourceError};
 use crate::version::Version;
 
@@ -33,7 +33,7 @@ impl Source for RuledSource {
     fn available_versions<'a>(
         &'a self,
         addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<VersionsAnswer>, SourceError>> {
+    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
         self.source.available_versions(addr)
     }
 

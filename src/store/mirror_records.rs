@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use crate::address::{Platform, ProviderAddr};
 use crate::disk::FileTree;
-use crate::document::{JsonDocumentError, PackageId, Record, RecordReader};
+use crate::document::{JsonError, PackageId, Record, RecordReader};
 use crate::store::provider_files::ProviderFiles;
 use crate::store::{MirrorLayout, StoreError};
 use crate::version::Version;
@@ -73,10 +73,7 @@ fn read_record(
 
 /// The error for a record that is about another archive than its name says.
 fn misnamed(path: PathBuf) -> StoreError {
-    let source = JsonDocumentError::Invalid {
-        place: "sha256".to_owned(),
-        source: "the name of the file has another digest".into(),
-    };
+    let source = JsonError::invalid("sha256", &"the name of the file has another digest");
     StoreError::Document { path, source }
 }
 

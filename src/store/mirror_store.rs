@@ -17,7 +17,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use crate::address::ProviderAddr;
 use crate::disk::{self, DiskError, FileLock, FileTree, LocalCopy, RootedPath, TempDir, TempFile};
-use crate::document::{JsonDocumentError, PackageId, Record, RecordReader, Verdict};
+use crate::document::{JsonError, PackageId, Record, RecordReader, Verdict};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::package::{VerifiedPackage, h1_of_directory, inspect};
 use crate::store::mirror_binding::Binding;
@@ -150,7 +150,7 @@ impl MirrorStore {
     pub fn document<T>(
         &self,
         path: &Path,
-        parse: impl FnOnce(&[u8]) -> Result<T, JsonDocumentError>,
+        parse: impl FnOnce(&[u8]) -> Result<T, JsonError>,
     ) -> Result<Option<T>, StoreError> {
         read_document(&*self.tree, path, parse)
     }
@@ -452,7 +452,7 @@ impl MirrorStore {
 pub fn read_document<T>(
     tree: &dyn FileTree,
     path: &Path,
-    parse: impl FnOnce(&[u8]) -> Result<T, JsonDocumentError>,
+    parse: impl FnOnce(&[u8]) -> Result<T, JsonError>,
 ) -> Result<Option<T>, StoreError> {
     let document = tree.read(path, DOCUMENT_CAP)?.map(|bytes| parse(&bytes));
     let place = || tree.place(path);

@@ -8,14 +8,14 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::address::{Platform, ProviderAddr};
 use crate::disk::Clients;
 use crate::document::{
-    ArchiveEntry, MirrorIndex, PackageId, Record, Release, SigningKey, VersionDocument, Withheld,
-    withheld_sentences,
+    ArchiveEntry, GpgPublicKey, ListedPlatform, ListedVersion, MirrorIndex, PackageId,
+    PackageResponse, Record, Release, SigningKey, SigningKeys, VersionDocument, VersionsResponse,
+    Withheld, withheld_sentences,
 };
 use crate::hash::PackageHash;
 use crate::package::{Signer, fingerprints};
@@ -103,29 +103,7 @@ struct Views<'a> {
     clients: Clients,
     layout: MirrorLayout,
     index: MirrorIndex,
-    offered: Vec<OfferedVersion>,
-}
-
-/// A version in the registry's list.
-#[derive(Debug, Serialize)]
-struct OfferedVersion {
-    version: String,
-    protocols: Vec<String>,
-    platforms: Vec<OfferedPlatform>,
-}
-
-#[derive(Debug, Serialize)]
-struct OfferedPlatform {
-    os: String,
-    arch: String,
-}
-
-/// The registry's list.
-#[derive(Debug, Serialize)]
-struct OfferedVersions<'w> {
-    versions: Vec<OfferedVersion>,
-    #[serde(skip_serializing_if = "<[String]>::is_empty")]
-    warnings: &'w [String],
+    offered: Vec<ListedVersion>,
 }
 
 impl<'a> Views<'a> {
@@ -173,14 +151,15 @@ impl<'a> Views<'a> {
         let Some((_, first)) = packages.clone().next() else {
             return Vec::new();
         };
-        let platforms = packages.clone().map(|(platform, _)| OfferedPlatform {
+        let platforms = packages.clone().map(|(platform, _)| ListedPlatform {
             os: platform.os().to_owned(),
             arch: platform.arch().to_owned(),
         });
-        self.offered.push(OfferedVersion {
+        self.offered.push(ListedVersion {
             version: version.to_string(),
             protocols: first.protocols.clone(),
             platforms: platforms.collect(),
+            discovered: None,
         });
         let keys = signing_keys(release, signer);
         let answers = packages.map(|(platform, record)| {
@@ -199,20 +178,21 @@ impl<'a> Views<'a> {
     }
 
     /// The registry's answer about a package. Its URLs are relative.
-    fn answer(&self, id: &PackageId, record: &Record, keys: &Value) -> String {
+    fn answer(&self, id: &PackageId, record: &Record, keys: &SigningKeys) -> String {
         let shasums_url = self.layout.shasums_url(&id.addr, &id.version);
-        let answer = json!({
-            "protocols": record.protocols,
-            "os": id.platform.os(),
-            "arch": id.platform.arch(),
-            "filename": record.filename,
-            "download_url": format!("../../../{}", self.layout.archive_url(id)),
-            "shasums_url": format!("../../../{shasums_url}"),
-            "shasums_signature_url": format!("../../../{shasums_url}.sig"),
-            "shasum": record.sha256.to_string(),
-            "signing_keys": { "gpg_public_keys": keys },
-        });
-        format!("{answer:#}")
+        let response = PackageResponse {
+            protocols: record.protocols.clone(),
+            os: id.platform.os().to_owned(),
+            arch: id.platform.arch().to_owned(),
+            filename: record.filename.clone(),
+            download_url: format!("../../../{}", self.layout.archive_url(id)),
+            shasums_url: format!("../../../{shasums_url}"),
+            shasums_signature_url: format!("../../../{shasums_url}.sig"),
+            shasum: record.sha256.to_string(),
+            signing_keys: keys.clone(),
+            packages: BTreeMap::new(),
+        };
+        format!("{:#}", json!(response))
     }
 
     /// The lists of versions, which lead to all other views.
@@ -220,7 +200,7 @@ impl<'a> Views<'a> {
         let mut views = Vec::new();
         if !self.offered.is_empty() {
             let path = self.layout.registry_versions(self.addr);
-            let list = OfferedVersions { versions: self.offered, warnings };
+            let list = VersionsResponse { versions: self.offered, warnings: warnings.to_vec() };
             views.push(view(&path, serde_json::to_vec(&list).expect("texts make JSON")));
         }
         if !self.index.versions.is_empty() {
@@ -235,11 +215,14 @@ fn view(path: &Path, bytes: impl Into<Vec<u8>>) -> View {
 }
 
 /// The key that signed the release. Others are only claimed to belong to the publisher.
-fn signing_keys(release: &Release, signer: &Signer) -> Value {
+fn signing_keys(release: &Release, signer: &Signer) -> SigningKeys {
     let keys = Arc::clone(&release.signing_keys);
     let has_signed = |key: &&SigningKey| {
         keys.len() == 1 || fingerprints(&[(*key).clone()]).contains(&signer.fingerprint)
     };
-    let key = |key: &SigningKey| json!({ "key_id": signer.key_id, "ascii_armor": key.ascii_armor });
-    keys.iter().filter(has_signed).map(key).collect()
+    let key = |key: &SigningKey| GpgPublicKey {
+        key_id: signer.key_id.clone(),
+        ascii_armor: key.ascii_armor.clone(),
+    };
+    SigningKeys { gpg_public_keys: keys.iter().filter(has_signed).map(key).collect() }
 }

@@ -16,7 +16,9 @@ use std::sync::Arc;
 
 use crate::address::{ModuleAddr, PackageDir, PackagePlace};
 use crate::disk::{self, DiskError, FileTree, RootedPath, TempFile};
-use crate::document::{JsonDocumentError, KeptFile, ModuleEvidence, ModuleVersionsAnswer};
+use crate::document::{
+    AvailableModuleVersions, JsonError, KeptFile, ModuleDownloadResponse, ModuleEvidence,
+};
 use crate::hash::Sha256Digest;
 use crate::store::mirror_layout::check_version_name;
 use crate::store::{MirrorLock, PresentCheck, StoreError, read_document};
@@ -128,7 +130,7 @@ impl ModuleMirror {
     pub(super) fn document<T>(
         &self,
         path: &Path,
-        parse: impl FnOnce(&[u8]) -> Result<T, JsonDocumentError>,
+        parse: impl FnOnce(&[u8]) -> Result<T, JsonError>,
     ) -> Result<Option<T>, StoreError> {
         read_document(&*self.tree, path, parse)
     }
@@ -249,7 +251,7 @@ impl ModuleMirror {
         addr: &ModuleAddr,
         versions: Vec<ModuleVersion>,
     ) -> Result<(), StoreError> {
-        let list = ModuleVersionsAnswer::of_mirror(versions);
+        let list = AvailableModuleVersions::of_mirror(versions);
         let path = self.module_dir(addr).join(VERSIONS_NAME);
         Ok(self.tree.write(&path, list.render().as_bytes())?)
     }
@@ -352,7 +354,7 @@ impl ModuleMirror {
 
     /// The versions in a list; empty if it does not exist.
     fn versions_in(&self, list: &Path) -> Result<Vec<ModuleVersion>, StoreError> {
-        let answer = self.document(list, ModuleVersionsAnswer::parse_own)?;
+        let answer = self.document(list, AvailableModuleVersions::parse_own)?;
         Ok(answer.map(|answer| answer.versions).unwrap_or_default())
     }
 
@@ -420,7 +422,8 @@ pub fn download_answer(evidence: &ModuleEvidence) -> Option<String> {
             .replace("%2f", "/")
             .split('/')
             .any(|part| part == "..");
-    is_safe.then(|| serde_json::json!({ "location": location }).to_string())
+    let response = ModuleDownloadResponse { location: location.to_owned(), direct: None };
+    is_safe.then(|| serde_json::json!(response).to_string())
 }
 
 /// The path of an archive's evidence.

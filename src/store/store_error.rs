@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use crate::disk::DiskError;
-use crate::document::{JsonDocumentError, KnownSignersError, PackageId};
+use crate::document::{JsonError, KnownSignersError, PackageId};
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::hash::Sha256Digest;
 use crate::package::{ArchiveError, DirectoryHashError};
@@ -21,7 +21,7 @@ pub enum StoreError {
     Document {
         path: PathBuf,
         #[source]
-        source: JsonDocumentError,
+        source: JsonError,
     },
     /// The list of signers is invalid.
     #[error("cannot use the list of signing keys `{}`", path.display())]

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::address::ProviderAddr;
-use crate::document::{JsonDocumentError, WantedList, WantedVersions, Wants};
+use crate::document::{JsonError, WantedList, WantedVersions, Wants};
 use crate::store::{MirrorLock, MirrorStore, StoreError};
 use crate::version::Version;
 
@@ -157,7 +157,7 @@ impl MirrorStore {
 
     fn too_much_wanted(&self) -> StoreError {
         let path = self.tree.place(Path::new(WANTED_DIR));
-        StoreError::Document { path, source: JsonDocumentError::TooManyValues }
+        StoreError::Document { path, source: JsonError::TooManyValues }
     }
 }
 

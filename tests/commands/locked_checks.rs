@@ -98,7 +98,7 @@ fn a_state_is_read_as_the_tools_would_find_it() {
         assert!(outcome.stderr.contains(reason), "{outcome}");
     };
     scene.cx.write("twice", format!(r#"{state},"Resources":[{{}}]}}"#));
-    refused("path = \"twice\"", 1, "`resources` appears more than once");
+    refused("path = \"twice\"", 1, "duplicate field `resources`");
     for path in ["1e40", "\"$${p}\""] {
         refused(&format!("path = {path}"), 0, "is not a plain string");
     }

@@ -226,7 +226,7 @@ fn trailing_comma_in_the_discovery_document_is_named() {
     let reply = Reply::body(body).header("Content-Type", "application/json");
     scene.registry.route(paths::DISCOVERY, reply);
     let outcome = scene.run(["login", &scene.host()]).expect_code(13);
-    assert!(outcome.stderr.contains("there is a trailing comma in line 5"), "{outcome}");
+    assert!(outcome.stderr.contains("trailing comma at line 6"), "{outcome}");
 }
 
 #[test]

@@ -104,7 +104,6 @@ fn token_response(case: &Value) -> Result<(), String> {
         TokenResponseError::MissingToken => expected == "error missing access_token",
         TokenResponseError::Status { .. }
         | TokenResponseError::Malformed { .. }
-        | TokenResponseError::NotAnObject
         | TokenResponseError::UnusableToken
         | TokenResponseError::Expiry => expected == "error",
     };

@@ -5,7 +5,9 @@
 
 use std::path::{Path, PathBuf};
 
-use provender::document::{MirrorIndex, PackageAnswer, Shasums, VersionDocument, VersionsAnswer};
+use provender::document::{
+    AvailableVersions, MirrorIndex, PackageResponse, Shasums, VersionDocument,
+};
 
 use super::support::{Report, data_dir};
 
@@ -35,10 +37,12 @@ fn read(name: &str, bytes: &[u8]) -> Option<Result<(), String>> {
     let is_json = Path::new(name).extension().is_some_and(|end| end == "json");
     let is_versions = name.ends_with("/versions.json") || name.ends_with("/versions/index.json");
     if name.starts_with("registry/providers/") || is_versions && !name.contains("modules") {
-        return Some(VersionsAnswer::parse(bytes).map(|_| ()).map_err(|error| error.to_string()));
+        return Some(
+            AvailableVersions::parse(bytes).map(|_| ()).map_err(|error| error.to_string()),
+        );
     }
     if name.contains("/download/") && is_json && !name.contains("/vcr/") {
-        return Some(PackageAnswer::parse(bytes).map(|_| ()).map_err(|error| error.to_string()));
+        return Some(PackageResponse::parse(bytes).map(|_| ()).map_err(|error| error.to_string()));
     }
     if name.starts_with("shasums/network-mirror/") && is_json {
         let read = if name.ends_with("/index.json") {

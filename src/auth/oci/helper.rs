@@ -10,13 +10,15 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use serde::Deserialize;
+
 use super::error::OciLoginError;
 use super::logins::OciLogin;
 use crate::auth::helper::complaint_text;
 use crate::auth::program::{Answer, run};
 use crate::config::Environment;
 use crate::config::cli_config::is_helper_name;
-use crate::document::{JsonError, Node};
+use crate::document::json::{self, JsonError};
 use crate::secret::Secret;
 
 /// All helpers say this if they have no login for a registry.
@@ -58,10 +60,19 @@ impl LoginHelper {
     }
 }
 
+/// What a helper prints for `get`.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct HelperResponse {
+    #[serde(deserialize_with = "json::null_as_default")]
+    username: String,
+    #[serde(deserialize_with = "json::null_as_default")]
+    secret: String,
+}
+
 fn login(output: &[u8]) -> Result<Option<OciLogin>, JsonError> {
-    let answer = Node::only(output)?;
-    let username = answer.text("Username")?;
-    let secret = Secret::new(answer.text("Secret")?);
+    let HelperResponse { username, secret } = json::from_slice(output)?;
+    let secret = Secret::new(secret);
     if username == TOKEN {
         return Ok(Some(OciLogin::Token { access: None, refresh: Some(secret) }));
     }

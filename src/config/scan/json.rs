@@ -5,11 +5,8 @@
 //! comment in bodies, but not among labels. `null` is not a block, except in a list, where it is an empty one.
 
 use std::collections::HashSet;
-use std::fmt;
 use std::sync::Arc;
 
-use serde::Deserializer;
-use serde::de::{MapAccess, Visitor};
 use serde_json::value::RawValue;
 
 use super::constant;
@@ -19,6 +16,7 @@ use super::source_file::SourceFile;
 use super::syntax::{Attribute, Block, Content, MAX_VALUE_DEPTH, Value};
 use crate::config::values::{ExpressionText, JsonStrings};
 use crate::document::hcl::Expression;
+use crate::document::json_members;
 
 const COMMENT: &str = "//";
 
@@ -68,7 +66,7 @@ impl<'f> Json<'f> {
 
     /// The members, including duplicate keys, or `None` if this is not an object.
     fn members(self) -> Option<Vec<(String, Self)>> {
-        let pairs = serde_json::Deserializer::from_str(self.raw).deserialize_map(Pairs).ok()?;
+        let pairs = json_members(self.raw.as_bytes()).ok()?;
         let with_file = |(key, raw): (String, &'f RawValue)| (key, Json { raw: raw.get(), ..self });
         Some(pairs.into_iter().map(with_file).collect())
     }
@@ -77,25 +75,6 @@ impl<'f> Json<'f> {
     fn items(self) -> Option<Vec<Self>> {
         let items: Vec<&'f RawValue> = serde_json::from_str(self.raw).ok()?;
         Some(items.into_iter().map(|raw| Json { raw: raw.get(), ..self }).collect())
-    }
-}
-
-/// Deserialises an object as a list of pairs.
-struct Pairs;
-
-impl<'de> Visitor<'de> for Pairs {
-    type Value = Vec<(String, &'de RawValue)>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("an object")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-        let mut pairs = Vec::new();
-        while let Some(pair) = map.next_entry()? {
-            pairs.push(pair);
-        }
-        Ok(pairs)
     }
 }
 

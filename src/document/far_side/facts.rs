@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::{Value, json};
+use serde::{Deserialize, Serialize};
 use url::Url;
 
 use super::{cli_config, git_config, nginx, readme};
 use crate::address::Tool;
-use crate::document::{JsonDocumentError, ServicePath};
+use crate::document::{JsonError, ServicePath, json};
 
 /// The URL of a mirror until the user sets one.
 const PLACEHOLDER_URL: &str = "https://mirror.example.com/";
@@ -19,6 +19,13 @@ pub struct FarSideSettings {
     /// The path, on the clients, of the CA file for the mirror's server, if the system does not
     /// trust its certificate.
     pub ca_file: Option<String>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct SettingsDocument {
+    url: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ca_file: Option<String>,
 }
 
 /// A mirror as seen from the far side.
@@ -115,27 +122,17 @@ impl FarSideSettings {
     }
 
     /// Reads a document written by [`Self::render`].
-    pub fn parse(document: &[u8]) -> Result<Self, JsonDocumentError> {
-        let value = serde_json::from_slice::<Value>(document);
-        let value = value.map_err(|source| JsonDocumentError::Syntax { source })?;
-        let text = |key: &str| value.get(key).and_then(Value::as_str);
-        let url = text("url").unwrap_or_default();
-        Self::of(url, text("ca_file").map(str::to_owned)).ok_or_else(|| {
-            JsonDocumentError::WrongKind {
-                place: "url".to_owned(),
-                wanted: "the https URL of a directory",
-                found: "something else",
-            }
-        })
+    pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
+        let SettingsDocument { url, ca_file } = json::from_slice(document)?;
+        Self::of(&url, ca_file)
+            .ok_or_else(|| JsonError::invalid("url", &"expected the https URL of a directory"))
     }
 
     /// The settings as a document for the next run.
     pub fn render(&self) -> String {
-        let mut value = json!({ "url": self.url.as_str() });
-        if let Some(ca_file) = &self.ca_file {
-            value["ca_file"] = ca_file.as_str().into();
-        }
-        format!("{value:#}\n")
+        let document =
+            SettingsDocument { url: self.url.to_string(), ca_file: self.ca_file.clone() };
+        format!("{:#}\n", serde_json::json!(document))
     }
 }
 

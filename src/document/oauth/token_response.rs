@@ -14,9 +14,10 @@
 //!
 //! The body itself is never shown, because it may contain a token.
 
-use serde_json::Value;
+use serde::{Deserialize, Serialize};
 use url::{Url, form_urlencoded};
 
+use crate::document::json::{self, JsonError};
 use crate::document::oauth::Refusal;
 use crate::secret::Secret;
 
@@ -47,10 +48,8 @@ pub enum TokenResponseError {
         /// The declared content type.
         content_type: Option<String>,
         /// The parser's error, which does not quote the body.
-        source: serde_json::Error,
+        source: JsonError,
     },
-    #[error("the token endpoint did not send a JSON object")]
-    NotAnObject,
     #[error("the token endpoint sent no `access_token`")]
     MissingToken,
     /// The token cannot be sent in a header.
@@ -97,53 +96,60 @@ impl TokenResponse {
 fn refusal_in_query(location: &str) -> Option<Refusal> {
     let base = Url::parse("http://localhost/").ok()?;
     let target = base.join(location).ok()?;
-    Form::of(target.query().unwrap_or_default().as_bytes()).refusal()
+    TokenFields::from_form(target.query().unwrap_or_default().as_bytes()).refusal()
 }
 
-fn fields(content_type: Option<&str>, body: &[u8]) -> Result<Form, TokenResponseError> {
+fn fields(content_type: Option<&str>, body: &[u8]) -> Result<TokenFields, TokenResponseError> {
     let media_type = content_type.and_then(|value| value.split(';').next());
     let media_type = media_type.unwrap_or_default().trim().to_ascii_lowercase();
     match media_type.as_str() {
-        "application/x-www-form-urlencoded" | "text/plain" => Ok(Form::of(body)),
-        _ => {
-            let value = serde_json::from_slice(body).map_err(|source| {
-                let content_type = content_type.map(str::to_owned);
-                TokenResponseError::Malformed { content_type, source }
-            })?;
-            match value {
-                Value::Object(members) => Ok(Form(members.into_iter().collect())),
-                Value::Null
-                | Value::Bool(_)
-                | Value::Number(_)
-                | Value::String(_)
-                | Value::Array(_) => Err(TokenResponseError::NotAnObject),
-            }
-        }
+        "application/x-www-form-urlencoded" | "text/plain" => Ok(TokenFields::from_form(body)),
+        _ => json::from_slice(body).map_err(|source| TokenResponseError::Malformed {
+            content_type: content_type.map(str::to_owned),
+            source,
+        }),
     }
 }
 
-/// The members of the response in either format. If a name is repeated, the first one counts.
-struct Form(Vec<(String, Value)>);
+/// The fields of a successful or failed response (RFC 6749, 5.1 and 5.2).
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct TokenFields {
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    access_token: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    expires_in: Option<Seconds>,
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    error: Option<String>,
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    error_description: Option<String>,
+}
 
-impl Form {
-    fn of(body: &[u8]) -> Self {
-        let pairs = form_urlencoded::parse(body).into_owned();
-        Self(pairs.map(|(name, text)| (name, Value::String(text))).collect())
-    }
+#[derive(Serialize, Deserialize)]
+#[serde(untagged, expecting = "expected a number of seconds")]
+enum Seconds {
+    Number(serde_json::Number),
+    Text(String),
+}
 
-    fn get(&self, name: &str) -> Option<&Value> {
-        let found = self.0.iter().find(|(key, _)| key == name);
-        found.map(|(_, value)| value)
-    }
-
-    fn text(&self, name: &str) -> Option<&str> {
-        let text = self.get(name).and_then(Value::as_str);
-        text.filter(|text| !text.is_empty())
+impl TokenFields {
+    /// If a name is repeated, the first one counts.
+    fn from_form(body: &[u8]) -> Self {
+        let field = |name: &str| {
+            let found = form_urlencoded::parse(body).find(|(key, _)| key == name);
+            found.map(|(_, text)| text.into_owned())
+        };
+        Self {
+            access_token: field("access_token"),
+            expires_in: field("expires_in").map(Seconds::Text),
+            error: field("error"),
+            error_description: field("error_description"),
+        }
     }
 
     fn refusal(&self) -> Option<Refusal> {
-        let error = self.text("error")?;
-        Some(Refusal::new(error, self.text("error_description")))
+        let error = self.error.as_deref().filter(|it| !it.is_empty())?;
+        Some(Refusal::new(error, self.error_description.as_deref().filter(|it| !it.is_empty())))
     }
 
     /// An error counts even if there is also a token.
@@ -151,7 +157,7 @@ impl Form {
         if let Some(refusal) = self.refusal() {
             return Err(TokenResponseError::Refused(refusal));
         }
-        let token = self.text("access_token").map(str::trim).filter(|token| !token.is_empty());
+        let token = self.access_token.as_deref().map(str::trim).filter(|token| !token.is_empty());
         let token = token.ok_or(TokenResponseError::MissingToken)?;
         if token.contains(char::is_control) {
             return Err(TokenResponseError::UnusableToken);
@@ -161,13 +167,10 @@ impl Form {
 
     /// Zero and negative numbers are ignored.
     fn expires_in(&self) -> Result<Option<u64>, TokenResponseError> {
-        let text = match self.get("expires_in") {
-            None | Some(Value::Null) => return Ok(None),
-            Some(Value::Number(number)) => number.to_string(),
-            Some(Value::String(text)) => text.trim().to_owned(),
-            Some(Value::Bool(_) | Value::Array(_) | Value::Object(_)) => {
-                return Err(TokenResponseError::Expiry);
-            }
+        let text = match &self.expires_in {
+            None => return Ok(None),
+            Some(Seconds::Number(number)) => number.to_string(),
+            Some(Seconds::Text(text)) => text.trim().to_owned(),
         };
         let seconds: f64 = text.parse().map_err(|_| TokenResponseError::Expiry)?;
         if !seconds.is_finite() {
@@ -212,7 +215,7 @@ mod tests {
         let page = TokenResponse::parse(200, Some("text/html"), None, b"<html>hunter2");
         let text = page.unwrap_err().to_string();
         assert!(text.contains("text/html") && !text.contains("hunter2"), "{text}");
-        assert!(matches!(json("[]"), Err(TokenResponseError::NotAnObject)));
+        assert!(matches!(json("[]"), Err(TokenResponseError::Malformed { .. })));
     }
 
     #[test]

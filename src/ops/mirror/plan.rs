@@ -8,7 +8,7 @@ use futures_util::StreamExt;
 use futures_util::stream;
 
 use crate::address::{Platform, ProviderAddr};
-use crate::document::{OfferedVersion, PackageId, VersionsAnswer, WantedVersions};
+use crate::document::{AvailableVersions, OfferedVersion, PackageId, WantedVersions};
 use crate::ops::packages::selection::Candidates;
 use crate::ops::versions::tell_oddities;
 use crate::ops::{Choice, OpError, Reporter, Wish};
@@ -168,7 +168,7 @@ impl Wanted {
         addr: &ProviderAddr,
         versions: Vec<Version>,
         platforms: &PlatformChoice,
-        answer: &VersionsAnswer,
+        answer: &AvailableVersions,
     ) {
         for version in versions {
             let offer = answer.offer(&version);

@@ -10,7 +10,7 @@ use futures_util::stream;
 use jiff::Timestamp;
 
 use crate::address::{ModuleAddr, ProviderAddr, Tool};
-use crate::document::VersionsAnswer;
+use crate::document::AvailableVersions;
 use crate::failure::{ExitCode, Failure};
 use crate::ops::modules::binding::read_module_lock;
 use crate::ops::outdated::modules::{Asker, ModuleQuestion};
@@ -232,7 +232,7 @@ impl<'s> Questions<'s> {
 
 async fn ask(question: Question<'_>, reporter: &dyn Reporter) -> Result<Vec<OutdatedRow>, OpError> {
     let addr = &question.addr;
-    let answer: Arc<VersionsAnswer> = match question.source.available_versions(addr).await {
+    let answer: Arc<AvailableVersions> = match question.source.available_versions(addr).await {
         Ok(answer) => answer,
         Err(source) => {
             let addr = addr.clone();

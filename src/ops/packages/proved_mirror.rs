@@ -13,8 +13,8 @@ use futures_util::future::{BoxFuture, FutureExt};
 use crate::address::ProviderAddr;
 use crate::disk::{self, DiskError};
 use crate::document::{
-    OfferedVersion, PackageId, Refusal, RefusedRelease, Shasums, Verdict, VersionsAnswer, Voucher,
-    Withheld,
+    AvailableVersions, OfferedVersion, PackageId, Refusal, RefusedRelease, Shasums, Verdict,
+    Voucher, Withheld,
 };
 use crate::failure::with_causes;
 use crate::hash::{PackageHash, Sha256Digest};
@@ -94,7 +94,7 @@ impl ProvedMirrorSource {
         DiskError::on("read the notes of", &root)(io::Error::other(with_causes(&error))).into()
     }
 
-    async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<VersionsAnswer>, SourceError> {
+    async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
         let mut answer = self.found.available_versions(addr).await?;
         let hidden = self.hidden(addr).await?;
         if !hidden.is_empty() {
@@ -242,7 +242,7 @@ impl Source for ProvedMirrorSource {
     fn available_versions<'a>(
         &'a self,
         addr: &'a ProviderAddr,
-    ) -> BoxFuture<'a, Result<Arc<VersionsAnswer>, SourceError>> {
+    ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
         self.versions(addr).boxed()
     }
 

@@ -1,7 +1,7 @@
 //! Selects versions among those that a source has (facts/providers 11.9).
 
 use crate::address::ProviderAddr;
-use crate::document::{RefusedRelease, VersionsAnswer};
+use crate::document::{AvailableVersions, RefusedRelease};
 use crate::ops::OpError;
 use crate::source::{ReleasePolicy, Source};
 use crate::version::{Latest, MajorMinor, Prereleases, Version, VersionConstraints};
@@ -19,7 +19,7 @@ pub(in crate::ops) struct Candidates<'a> {
     pub(in crate::ops) source: &'a dyn Source,
     pub(in crate::ops) policy: &'a ReleasePolicy,
     pub(in crate::ops) addr: &'a ProviderAddr,
-    pub(in crate::ops) answer: &'a VersionsAnswer,
+    pub(in crate::ops) answer: &'a AvailableVersions,
     /// The version that a lock file has. It may have any age.
     pub(in crate::ops) locked: Option<&'a Version>,
 }
@@ -109,7 +109,7 @@ impl<'a> Candidates<'a> {
     pub(in crate::ops) fn of(
         source: &'a dyn Source,
         addr: &'a ProviderAddr,
-        answer: &'a VersionsAnswer,
+        answer: &'a AvailableVersions,
         locked: Option<&'a Version>,
     ) -> Self {
         Self { source, policy: source.policy(), addr, answer, locked }
@@ -186,7 +186,7 @@ impl<'a> Candidates<'a> {
 pub(in crate::ops) fn no_matching_version(
     addr: &ProviderAddr,
     constraints: &VersionConstraints,
-    answer: &VersionsAnswer,
+    answer: &AvailableVersions,
 ) -> OpError {
     if answer.versions.iter().any(|offer| constraints.refuses_as_zero(&offer.version)) {
         return OpError::VersionZero { addr: addr.clone() };
@@ -221,10 +221,10 @@ mod tests {
     use crate::document::Refusal;
     use crate::source::OfflineSource;
 
-    fn answer(versions: &[&str]) -> VersionsAnswer {
+    fn answer(versions: &[&str]) -> AvailableVersions {
         let entries: Vec<String> =
             versions.iter().map(|v| format!(r#"{{"version":"{v}"}}"#)).collect();
-        VersionsAnswer::parse(format!(r#"{{"versions":[{}]}}"#, entries.join(",")).as_bytes())
+        AvailableVersions::parse(format!(r#"{{"versions":[{}]}}"#, entries.join(",")).as_bytes())
             .unwrap()
     }
 

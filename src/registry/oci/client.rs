@@ -11,7 +11,7 @@ use super::challenge::Challenge;
 use super::error::OciError;
 use crate::address::OciRepository;
 use crate::auth::{OciLogin, OciLogins};
-use crate::document::{ArtifactType, JsonError, LARGEST_MANIFEST, OciManifest};
+use crate::document::{ArtifactType, JsonError, LARGEST_MANIFEST, OciManifest, json};
 use crate::hash::Sha256Digest;
 use crate::http::{
     Answer, Client, Content, GetRequest, Method, PostRequest, RetryPolicy, SpecifiedBy,
@@ -414,7 +414,7 @@ impl OciRegistry {
         match answer.status {
             200 => {
                 // An error about its text could contain the token.
-                let found = serde_json::from_slice::<TokenAnswer>(&answer.body);
+                let found = json::from_slice::<TokenResponse>(&answer.body);
                 let found = found.map_err(|_| OciError::of_answer("to give a token", &answer))?;
                 let token = found.token.or(found.access_token);
                 Ok(token.filter(|token| !token.is_empty()).map(Secret::new))
@@ -452,14 +452,13 @@ struct Catalog {
 }
 
 #[derive(Deserialize)]
-struct TokenAnswer {
+struct TokenResponse {
     token: Option<String>,
     access_token: Option<String>,
 }
 
 fn read<'a, T: Deserialize<'a>>(answer: &'a Answer) -> Result<T, OciError> {
-    let read = serde_json::from_slice(&answer.body);
-    read.map_err(|source| malformed(answer, JsonError::Syntax(source)))
+    json::from_slice(&answer.body).map_err(|source| malformed(answer, source))
 }
 
 fn malformed(answer: &Answer, source: JsonError) -> OciError {

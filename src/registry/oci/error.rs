@@ -4,7 +4,7 @@ use serde::Deserialize;
 
 use crate::address::{OciNameError, OciRepository};
 use crate::auth::OciLoginError;
-use crate::document::JsonError;
+use crate::document::{JsonError, json};
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::http::{Answer, HttpError, allow_hint};
 use crate::secret::RedactedUrl;
@@ -64,7 +64,7 @@ struct Reason {
 impl OciError {
     /// The error that an answer describes.
     pub(super) fn of_answer(what: &'static str, answer: &Answer) -> Self {
-        let report = serde_json::from_slice::<Report>(&answer.body).ok();
+        let report = json::from_slice::<Report>(&answer.body).ok();
         let first = report.and_then(|it| it.errors.into_iter().next()).unwrap_or_default();
         let (status, code, message) = (answer.status, short(&first.code), first.message);
         let reason = match (code.as_str(), message.as_str()) {

@@ -11,7 +11,7 @@ use super::section::{Home, Layer, Section, package_of_tag, tag_of_package};
 use crate::address::{ModuleAddr, ProviderAddr, tag_of_version, version_of_tag};
 use crate::disk::SafePath;
 use crate::document::{
-    ArchiveEntry, ArtifactType, Descriptor, MirrorIndex, ModuleVersionsAnswer, OciManifest,
+    ArchiveEntry, ArtifactType, AvailableModuleVersions, Descriptor, MirrorIndex, OciManifest,
     PackageId, VersionDocument,
 };
 use crate::hash::{PackageHash, Sha256Digest};
@@ -216,7 +216,7 @@ impl Known {
             versions.retain(|version| *version != newest);
         }
         if !versions.is_empty() {
-            let list = ModuleVersionsAnswer::of_mirror(versions);
+            let list = AvailableModuleVersions::of_mirror(versions);
             contents.insert(dir.join(VERSIONS_NAME), text(list.render()));
         }
     }

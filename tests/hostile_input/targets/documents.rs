@@ -6,8 +6,8 @@ use std::fmt::Debug;
 use provender::address::{Hostname, Tool};
 use provender::document::lock_file::tool_of_header;
 use provender::document::{
-    JsonDocumentError, Locks, MirrorIndex, PackageAnswer, ProjectFile, Record, RecordReader,
-    Shasums, VersionDocument, VersionsAnswer,
+    AvailableVersions, JsonError, Locks, MirrorIndex, PackageResponse, ProjectFile, Record,
+    RecordReader, Shasums, VersionDocument,
 };
 use provender::registry::{ServiceId, Services};
 use provender::version::Version;
@@ -119,10 +119,10 @@ pub(super) fn shasums(input: &[u8]) {
 }
 
 pub(super) fn registry_answers(input: &[u8]) {
-    if let Ok(answer) = VersionsAnswer::parse(input) {
+    if let Ok(answer) = AvailableVersions::parse(input) {
         assert!(answer.versions.is_sorted_by(|a, b| a.version < b.version));
     }
-    let _ = PackageAnswer::parse(input);
+    let _ = PackageResponse::parse(input);
 }
 
 pub(super) fn discovery_answer(input: &[u8]) {
@@ -157,7 +157,7 @@ pub(super) fn records(input: &[u8]) {
 /// What is read and written is read again as the same.
 fn same_again<T: PartialEq + Debug>(
     input: &[u8],
-    parse: impl Fn(&[u8]) -> Result<T, JsonDocumentError>,
+    parse: impl Fn(&[u8]) -> Result<T, JsonError>,
     render: impl Fn(&T) -> String,
 ) -> Option<T> {
     let document = told(parse(input))?;

@@ -7,7 +7,7 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use provender::address::{ModuleSource, Tool};
 use provender::document::{
-    ModuleDownloadAnswer, ModuleLock, ModuleVersionsAnswer, ModulesManifest,
+    AvailableModuleVersions, ModuleDownloadResponse, ModuleLock, ModulesManifest,
 };
 use provender::package::{
     ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module,
@@ -110,8 +110,8 @@ pub(super) fn module_source(input: &[u8]) {
 
 /// Registry answers, and the files that installers and publishers write.
 pub(super) fn module_answers(input: &[u8]) {
-    let _ = ModuleVersionsAnswer::parse(input).map_err(|error| error.to_string());
-    let _ = ModuleDownloadAnswer::parse(input).map_err(|error| error.to_string());
+    let _ = AvailableModuleVersions::parse(input).map_err(|error| error.to_string());
+    let _ = ModuleDownloadResponse::parse(input).map_err(|error| error.to_string());
     for tool in [Tool::Terraform, Tool::Tofu] {
         if let Ok(manifest) = ModulesManifest::parse(input, tool) {
             let text = manifest.render();

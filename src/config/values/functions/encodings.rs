@@ -13,7 +13,8 @@ use super::arguments::{Arguments, Outcome};
 use super::table::Function;
 use crate::config::values::problem::ValueProblem;
 use crate::config::values::value::Value;
-use crate::document::{JsonTree, quoted_as_go};
+use crate::document::JsonTree;
+use crate::document::json::to_go_string;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("base64decode", 1..=1, |it| {
@@ -115,14 +116,14 @@ pub(super) fn json_text(value: &Value) -> String {
         Value::Null | Value::NullOf(_) => "null".to_owned(),
         Value::Bool(value) => value.to_string(),
         Value::Number(number) => number.to_string(),
-        Value::Text(text) => quoted_as_go(text),
+        Value::Text(text) => to_go_string(&**text),
         Value::Items(_, items) => {
             let items = items.iter().map(json_text).collect();
             format!("[{}]", listed(items))
         }
         Value::Members(_, members) => {
             let member = |(key, value): (&Arc<str>, &Value)| {
-                format!("{}:{}", quoted_as_go(key), json_text(value))
+                format!("{}:{}", to_go_string(&**key), json_text(value))
             };
             format!("{{{}}}", listed(members.iter().map(member).collect()))
         }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::address::{Platform, ProviderAddr};
 use crate::document::{
-    ArchiveEntry, JsonDocumentError, MirrorIndex, PackageId, Record, VersionDocument, Withheld,
+    ArchiveEntry, JsonError, MirrorIndex, PackageId, Record, VersionDocument, Withheld,
 };
 use crate::failure::with_causes;
 use crate::ops::verify::mirror::proof::problem;
@@ -143,7 +143,7 @@ impl ProviderState {
         &mut self,
         path: &Path,
         subject: Subject,
-        parse: impl FnOnce(&[u8]) -> Result<T, JsonDocumentError>,
+        parse: impl FnOnce(&[u8]) -> Result<T, JsonError>,
     ) -> Option<T> {
         match self.store.document(path, parse) {
             Ok(document) => document,
