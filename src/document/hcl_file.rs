@@ -11,8 +11,7 @@ use std::error::Error;
 use std::fmt;
 
 use super::deep_stack::on_deep_stack;
-use super::hcl::{self, Attribute, Body, Expression, SyntaxError};
-use super::lock_file::{Constant, evaluate};
+use super::hcl::{self, Attribute, Body, Constant, Expression, SyntaxError};
 use crate::failure::{Advice, ExitCode, Failure, Problems, with_causes};
 
 /// The file cannot be used at all, like a lock file with any problem (facts/providers 5.7). Contains
@@ -123,13 +122,15 @@ impl Refusals {
 
     /// The text that is the value at `at`, in `argument`; `None` if it is refused.
     pub(super) fn text(&mut self, argument: &str, value: &Expression, at: usize) -> Option<String> {
-        let found = match evaluate(value) {
-            Constant::Text(text) => return Some(text),
-            Constant::Null => "null",
-            Constant::Other(found) => found,
-        };
-        self.add(at, format!("expected a string in `{argument}`, found {found}"));
-        None
+        // A version such as `1.10` keeps its zero.
+        if let Expression::Number(written) = value {
+            return Some(written.to_string());
+        }
+        let text = Constant::evaluate(value).as_text();
+        if text.is_none() {
+            self.add(at, format!("expected a string in `{argument}`, found {}", describe(value)));
+        }
+        text
     }
 
     /// The value of an argument that `read` accepts as text; `None` if it is refused.
@@ -163,11 +164,8 @@ impl Refusals {
         let at = argument.expression_at;
         let value = self.expression(argument)?;
         let Expression::List(items) = value else {
-            let found = match evaluate(&value) {
-                Constant::Null => "null",
-                Constant::Text(_) => "a single value",
-                Constant::Other(found) => found,
-            };
+            let is_single = Constant::evaluate(&value).as_text().is_some();
+            let found = if is_single { "a single value" } else { describe(&value) };
             self.add(at, format!("expected a list in `{}`, found {found}", argument.name));
             return None;
         };
@@ -190,6 +188,26 @@ impl Refusals {
             problems.push(HclProblem { line, column, refusal });
         }
         HclFileError { messages: Problems::of(&problems), problems }
+    }
+}
+
+/// The kind of an expression that is not a constant string, for messages.
+fn describe(expression: &Expression) -> &'static str {
+    match expression {
+        Expression::Null => "null",
+        Expression::Bool(_) | Expression::Number(_) => "a single value",
+        Expression::Template(_) => "a template that is not constant",
+        Expression::List(_) => "a list",
+        Expression::Object(_) => "an object",
+        Expression::Call(_) => "a function call",
+        Expression::Name(_)
+        | Expression::Attribute(..)
+        | Expression::Index(..)
+        | Expression::Splat(_) => "a reference",
+        Expression::For(_) => "a `for` expression",
+        Expression::Conditional(_) | Expression::Unary(..) | Expression::Binary(..) => {
+            "a calculation"
+        }
     }
 }
 

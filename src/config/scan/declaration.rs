@@ -1,10 +1,10 @@
 //! Single declarations: extracts from blocks what this program needs.
 
-use super::constant;
 use super::problem::{FoundProblems, Location, Problem};
 use super::required_providers::check_name;
-use super::syntax::{Attribute, Block, Value};
+use super::syntax::{Attribute, Block};
 use crate::address::Tool;
+use crate::document::hcl::Constant;
 
 #[derive(Debug, Clone)]
 pub(super) struct ProviderBlock {
@@ -113,9 +113,10 @@ impl Declarer<'_> {
 }
 
 /// The target of an import: `TYPE.NAME`, possibly inside modules and after its kind.
-fn target(value: &Value) -> Option<Target> {
-    let parsed = if let Value::Text(text) = value { &constant::reference(text) } else { value };
-    let Value::Reference(names) = parsed else {
+fn target(value: &Constant) -> Option<Target> {
+    let parsed =
+        if let Constant::Text(text) = value { &Constant::from_reference(text) } else { value };
+    let Constant::Reference(names) = parsed else {
         return None;
     };
     let mut place = TargetPlace::ThisModule;

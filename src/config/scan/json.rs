@@ -9,13 +9,12 @@ use std::sync::Arc;
 
 use serde_json::value::RawValue;
 
-use super::constant;
 use super::problem::{FoundProblems, Location, Problem, escaped};
 use super::schema::{BlockSchema, BodySchema};
 use super::source_file::SourceFile;
-use super::syntax::{Attribute, Block, Content, MAX_VALUE_DEPTH, Value};
+use super::syntax::{Attribute, Block, Content};
 use crate::config::values::{ExpressionText, JsonStrings};
-use crate::document::hcl::Expression;
+use crate::document::hcl::{Constant, Expression, MAX_VALUE_DEPTH};
 use crate::document::json_members;
 
 const COMMENT: &str = "//";
@@ -143,8 +142,11 @@ impl Reader<'_> {
                 if !seen.insert(name.as_str()) {
                     self.problem(&json.at(), format!("`{}` appears twice", escaped(name)));
                 }
-                let value =
-                    if schema.needs(name) { self.value(*json, strings, 0) } else { Value::Dynamic };
+                let value = if schema.needs(name) {
+                    self.value(*json, strings, 0)
+                } else {
+                    Constant::Dynamic
+                };
                 let text = ExpressionText::Json(Arc::from(json.raw), strings);
                 content.attributes.push(Attribute::new(name.clone(), value, text, json.at()));
             } else {
@@ -185,39 +187,39 @@ impl Reader<'_> {
         }
     }
 
-    fn value(&mut self, json: Json<'_>, strings: JsonStrings, depth: usize) -> Value {
+    fn value(&mut self, json: Json<'_>, strings: JsonStrings, depth: usize) -> Constant {
         if depth > MAX_VALUE_DEPTH {
-            return Value::Dynamic;
+            return Constant::Dynamic;
         }
         if let Some(members) = json.members() {
             if !self.has_room(json, members.len()) {
-                return Value::Dynamic;
+                return Constant::Dynamic;
             }
             let members = members.into_iter().filter(|(key, _)| key != COMMENT);
             let members = members.map(|(key, inner)| (key, self.value(inner, strings, depth + 1)));
-            return Value::Object(members.collect());
+            return Constant::Object(members.collect());
         }
         if let Some(items) = json.items() {
             if !self.has_room(json, items.len()) {
-                return Value::Dynamic;
+                return Constant::Dynamic;
             }
             let items = items.into_iter().map(|inner| self.value(inner, strings, depth + 1));
-            return Value::List(items.collect());
+            return Constant::List(items.collect());
         }
         scalar(json.raw, strings)
     }
 }
 
-fn scalar(raw: &str, strings: JsonStrings) -> Value {
+fn scalar(raw: &str, strings: JsonStrings) -> Constant {
     match (raw, serde_json::from_str::<String>(raw), strings) {
-        ("null", _, _) => Value::Null,
-        ("true", _, _) => Value::Bool(true),
-        ("false", _, _) => Value::Bool(false),
-        (_, Ok(text), JsonStrings::Literal) => Value::Text(text),
-        (_, Ok(text), JsonStrings::Templates) => constant::evaluate_template(&text),
+        ("null", _, _) => Constant::Null,
+        ("true", _, _) => Constant::Bool(true),
+        ("false", _, _) => Constant::Bool(false),
+        (_, Ok(text), JsonStrings::Literal) => Constant::Text(text),
+        (_, Ok(text), JsonStrings::Templates) => Constant::from_template(&text),
         // An unpaired surrogate, which is valid JSON but not valid text.
-        (_, Err(_), _) if raw.starts_with('"') => Value::Dynamic,
+        (_, Err(_), _) if raw.starts_with('"') => Constant::Dynamic,
         // Anything else must be a number, because the file is valid JSON.
-        (number, Err(_), _) => constant::evaluate(&Expression::Number(number.into())),
+        (number, Err(_), _) => Constant::evaluate(&Expression::Number(number.into())),
     }
 }

@@ -10,14 +10,13 @@
 //!   as text.
 //! - *Nesting deep enough to exhaust the stack*: the HCL reader has its own limit and runs on a
 //!   stack that is large enough for it. JSON is parsed level by level, only as deep as the known
-//!   blocks, and values at most [`MAX_VALUE_DEPTH`] levels deep.
+//!   blocks, and values at most [`MAX_VALUE_DEPTH`](crate::document::hcl::MAX_VALUE_DEPTH) levels deep.
 //! - *A pipe or device with the name of a configuration file*: only regular files are opened, also
 //!   through links.
 //! - *A link to a file outside the package*, to have it read: refused.
 //! - *A link to a file outside the repository*, to have it sent or quoted: its requirements and literal
 //!   sources count, but its other values are unknown, and problems do not quote it (promise 5).
 //! - *Control characters in names*, to forge lines of output: escaped in messages.
-mod constant;
 mod declaration;
 mod file_set;
 mod json;
@@ -41,5 +40,4 @@ pub use module_call::{CallSource, ModuleCall};
 pub(in crate::config) use problem::VALIDATE;
 pub use problem::{Location, Problem, ScanError};
 pub use scanner::{Declarations, ModuleKind, ModuleScan, ParsedModule, scan_module};
-pub use syntax::MAX_VALUE_DEPTH;
 pub use tool_signs::signs_of_tools;

@@ -6,9 +6,10 @@ use super::declaration::{Declarer, Import, ProviderBlock, Resource};
 use super::module_call::Call;
 use super::problem::{Location, escaped};
 use super::required_providers::{self, Requirement};
-use super::syntax::{Block, Content, Value};
+use super::syntax::{Block, Content};
 use crate::address::Tool;
 use crate::config::values::{ExpressionText, Variable};
+use crate::document::hcl::Constant;
 
 const RESOURCES: [&str; 4] = ["resource", "data", "ephemeral", "action"];
 
@@ -197,8 +198,8 @@ fn state_place(content: &Content) -> Option<StatePlace> {
     }
     // `tofu` reads strings in JSON as templates, and numbers have many spellings.
     let plain = |name| match keeper.content.attribute(name).map(|it| &it.value) {
-        None | Some(Value::Null) => Some(None),
-        Some(Value::Text(text)) if !text.contains("${") && !text.contains("%{") => {
+        None | Some(Constant::Null) => Some(None),
+        Some(Constant::Text(text)) if !text.contains("${") && !text.contains("%{") => {
             Some(Some(text.clone()))
         }
         Some(_) => None,

@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
-use super::constant;
 use super::problem::{FoundProblems, Problem};
 use super::schema::{BlockSchema, BodySchema};
 use super::source_file::SourceFile;
-use super::syntax::{Attribute, Block, Content, Value};
+use super::syntax::{Attribute, Block, Content};
 use crate::config::values::ExpressionText;
-use crate::document::hcl::{self, Body, SyntaxError};
+use crate::document::hcl::{self, Body, Constant, SyntaxError};
 
 /// Reads a file. Problems are added to `problems`, and the valid rest is returned.
 pub(super) fn read(
@@ -56,10 +55,10 @@ impl Reader<'_> {
 
     /// An argument. It is only parsed here if its value is always needed.
     fn attribute(&mut self, attribute: &hcl::Attribute<'_>, schema: &BodySchema) -> Attribute {
-        let mut value = Value::Dynamic;
+        let mut value = Constant::Dynamic;
         if schema.needs(attribute.name) {
             match hcl::parse_expression(attribute.expression) {
-                Ok(expression) => value = constant::evaluate(&expression),
+                Ok(expression) => value = Constant::evaluate(&expression),
                 Err(error) => self.syntax_error(&error, attribute.expression_at),
             }
         }

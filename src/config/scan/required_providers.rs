@@ -6,8 +6,9 @@ use std::collections::BTreeMap;
 use super::problem::{
     CONSTRAINT_NOT_TEXT, FoundProblems, Location, Problem, escaped, not_a_constraint,
 };
-use super::syntax::{Attribute, Block, Value};
+use super::syntax::{Attribute, Block};
 use crate::address::{ProviderAddr, ProviderSource, Tool};
+use crate::document::hcl::Constant;
 use crate::failure::with_causes;
 use crate::version::{ConstraintsError, ModuleConstraints, VersionConstraints};
 
@@ -43,18 +44,18 @@ pub(super) fn read(
 fn requirement(entry: &Attribute, tool: Tool) -> Result<Requirement, String> {
     let at = entry.at.clone();
     match &entry.value {
-        Value::Object(members) => {
+        Constant::Object(members) => {
             check_name(&entry.name, tool)?;
             let (source, constraints) = object_form(&entry.name, members, tool)?;
             Ok(Requirement { source, constraints, at })
         }
-        scalar @ (Value::Text(_) | Value::Number(_) | Value::Bool(_)) => {
+        scalar @ (Constant::Text(_) | Constant::Number(_) | Constant::Bool(_)) => {
             let constraints = provider_constraints(scalar)?;
             // Only this form allows upper case. `AWS` then requires `hashicorp/aws`, whatever `aws` is.
             let source = implied(&entry.name.to_lowercase(), tool)?;
             Ok(Requirement { source, constraints, at })
         }
-        Value::Null | Value::List(_) | Value::Reference(_) | Value::Dynamic => {
+        Constant::Null | Constant::List(_) | Constant::Reference(_) | Constant::Dynamic => {
             let name = escaped(&entry.name);
             Err(format!("the requirement of `{name}` must be a constant string or object"))
         }
@@ -64,7 +65,7 @@ fn requirement(entry: &Attribute, tool: Tool) -> Result<Requirement, String> {
 /// If a key appears twice, the later one wins.
 fn object_form(
     name: &str,
-    members: &[(String, Value)],
+    members: &[(String, Constant)],
     tool: Tool,
 ) -> Result<(ProviderSource, VersionConstraints), String> {
     let mut source = None;
@@ -74,14 +75,14 @@ fn object_form(
             "source" => source = Some(provider_source(name, value, tool)?),
             // Numbers are only accepted in the short form.
             "version" => match value {
-                Value::Text(_) => constraints = provider_constraints(value)?,
-                Value::Null
-                | Value::Bool(_)
-                | Value::Number(_)
-                | Value::List(_)
-                | Value::Object(_)
-                | Value::Reference(_)
-                | Value::Dynamic => return Err(CONSTRAINT_NOT_TEXT.to_owned()),
+                Constant::Text(_) => constraints = provider_constraints(value)?,
+                Constant::Null
+                | Constant::Bool(_)
+                | Constant::Number(_)
+                | Constant::List(_)
+                | Constant::Object(_)
+                | Constant::Reference(_)
+                | Constant::Dynamic => return Err(CONSTRAINT_NOT_TEXT.to_owned()),
             },
             "configuration_aliases" => {}
             _ => {
@@ -97,9 +98,9 @@ fn object_form(
     Ok((source, constraints))
 }
 
-fn provider_source(name: &str, value: &Value, tool: Tool) -> Result<ProviderSource, String> {
+fn provider_source(name: &str, value: &Constant, tool: Tool) -> Result<ProviderSource, String> {
     let name = escaped(name);
-    let Value::Text(text) = value else {
+    let Constant::Text(text) = value else {
         return Err(format!("the provider source of `{name}` must be a constant string"));
     };
     if text.len() > LONGEST_SOURCE {
@@ -140,7 +141,7 @@ pub(super) fn check_name(name: &str, tool: Tool) -> Result<(), String> {
 
 /// A constraint for providers. The tools parse it both by the grammar for modules and by a stricter
 /// one, so it must be valid in both.
-pub(super) fn provider_constraints(value: &Value) -> Result<VersionConstraints, String> {
+pub(super) fn provider_constraints(value: &Constant) -> Result<VersionConstraints, String> {
     let text = value.as_text().ok_or(CONSTRAINT_NOT_TEXT)?;
     if text.parse::<ModuleConstraints>().is_err() {
         return Err(not_a_constraint(&text));

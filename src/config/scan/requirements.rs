@@ -6,8 +6,9 @@ use super::declaration::{Import, ProviderBlock, TargetPlace};
 use super::module::Module;
 use super::problem::{FoundProblems, Location, Problem};
 use super::required_providers::{implied, provider_constraints};
-use super::syntax::{Attribute, Value};
+use super::syntax::Attribute;
 use crate::address::{ProviderAddr, ProviderSource, Tool};
+use crate::document::hcl::Constant;
 use crate::version::VersionConstraints;
 
 pub(super) struct Collector<'c> {
@@ -87,7 +88,7 @@ impl Collector<'_> {
 
     /// The deprecated `version` argument of a provider block. Null means no constraint.
     fn constraints(&mut self, version: &Attribute) -> VersionConstraints {
-        if version.value == Value::Null {
+        if version.value == Constant::Null {
             return VersionConstraints::default();
         }
         provider_constraints(&version.value).unwrap_or_else(|text| {

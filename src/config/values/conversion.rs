@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use super::budget::Budget;
-use super::number::{Number, may_be_number};
 use super::problem::ValueProblem;
 use super::types::{Attribute, Type};
 use super::value::{LARGEST_VALUE, Mapping, Members, Sequence, Value};
+use crate::document::hcl::{Number, may_be_number};
 
 pub(crate) fn mismatch(value: &Value, expected: &str) -> ValueProblem {
     ValueProblem::invalid(format!("{} is not {expected}", value.kind()))

@@ -14,10 +14,10 @@ use super::context::Context;
 use super::conversion::mismatch;
 use super::files::Files;
 use super::functions;
-use super::number::Number;
 use super::problem::ValueProblem;
 use super::types::Type;
 use super::value::{LARGEST_VALUE, Members, Sequence, Value};
+use crate::document::hcl::Number;
 use crate::document::hcl::{
     BinaryOperator, Call, Conditional, Expression, For, Splat, TemplatePart, UnaryOperator,
     parse_template,

@@ -9,7 +9,6 @@ mod files;
 mod functions;
 mod given;
 mod inputs;
-mod number;
 mod problem;
 mod scope;
 mod text;
@@ -25,7 +24,7 @@ pub use problem::{ValueProblem, Withheld};
 pub(in crate::config) use scope::Scope;
 pub(in crate::config) use text::{ExpressionText, JsonStrings};
 pub(in crate::config) use value::Value;
-pub(in crate::config) use variable::{Variable, constant};
+pub(in crate::config) use variable::Variable;
 
 #[cfg(test)]
 mod tests;

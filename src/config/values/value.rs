@@ -10,9 +10,9 @@ use std::sync::Arc;
 use unicode_normalization::char::canonical_combining_class;
 use unicode_normalization::{IsNormalized, UnicodeNormalization as _, is_nfc_quick};
 
-use super::number::Number;
 use super::problem::ValueProblem;
 use super::types::Type;
+use crate::document::hcl::Number;
 
 /// The maximum size of a value in bytes, as if none of it were shared.
 pub(super) const LARGEST_VALUE: usize = 8 << 20;

@@ -81,10 +81,6 @@ impl Variable {
 }
 
 /// The value of an expression without references.
-pub(in crate::config) fn constant(expression: &Expression) -> Outcome {
-    constant_within(expression, &Budget::default())
-}
-
 pub(super) fn constant_within(expression: &Expression, budget: &Budget) -> Outcome {
     Evaluation::new(&NoReferences, &Files::default(), budget).evaluate(expression, 0)
 }

@@ -4,13 +4,11 @@
 //! produces exactly the bytes that the tool would write, and keeps the blocks of other releases.
 //! This module does not access files.
 
-mod constant;
 mod locks;
 mod migrate;
 mod read;
 mod render;
 
-pub(in crate::document) use constant::{Constant, evaluate};
 pub use locks::{LOCK_FILE_NAME, Locks, OtherBlocks, ProviderLock};
 pub use migrate::AdoptedLock;
 pub use read::OddConstraints;

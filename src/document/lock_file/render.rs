@@ -88,9 +88,8 @@ fn is_printable(c: char) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Constant, evaluate};
     use super::*;
-    use crate::document::hcl::parse_expression;
+    use crate::document::hcl::{Constant, parse_expression};
 
     #[test]
     fn strings_are_quoted_so_that_they_read_back() {
@@ -102,7 +101,7 @@ mod tests {
         for (text, quoted) in cases {
             assert_eq!(Quoted(text).to_string(), quoted);
             let expression = parse_expression(quoted).unwrap();
-            assert_eq!(evaluate(&expression), Constant::Text(text.to_owned()));
+            assert_eq!(Constant::evaluate(&expression), Constant::Text(text.to_owned()));
         }
     }
 

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use crate::config::values::budget::Budget;
 use crate::config::values::files::Files;
-use crate::config::values::number::Number;
 use crate::config::values::problem::ValueProblem;
 use crate::config::values::value::{Mapping, Members, Sequence, Value};
+use crate::document::hcl::Number;
 
 pub(super) use crate::config::values::conversion::mismatch;
 

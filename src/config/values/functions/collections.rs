@@ -7,10 +7,10 @@ use super::arguments::{Arguments, Outcome, mismatch};
 use super::table::{ANY, Function};
 use super::texts::texts_of;
 use crate::config::values::evaluation::ROUNDED;
-use crate::config::values::number::Number;
 use crate::config::values::problem::ValueProblem;
 use crate::config::values::types::Type;
 use crate::config::values::value::{Mapping, Members, Sequence, Value};
+use crate::document::hcl::Number;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("alltrue", 1..=1, |it| Ok(bools(it)?.iter().all(|item| *item == Value::Bool(true)).into())),

@@ -5,9 +5,9 @@ use std::cmp::Ordering;
 use super::arguments::{Arguments, Outcome, mismatch};
 use super::table::{ANY, Function};
 use crate::config::values::evaluation::ROUNDED;
-use crate::config::values::number::Number;
 use crate::config::values::problem::ValueProblem;
 use crate::config::values::value::Value;
+use crate::document::hcl::Number;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("abs", 1..=1, |it| Ok(it.number(0)?.magnitude().into())),

@@ -9,9 +9,9 @@ use saphyr_parser::{Event, Parser, ScalarStyle, StrInput};
 use super::arguments::{Arguments, Outcome};
 use super::table::Function;
 use crate::config::values::budget::Budget;
-use crate::config::values::number::Number;
 use crate::config::values::problem::ValueProblem;
 use crate::config::values::value::Value;
+use crate::document::hcl::Number;
 
 pub(super) const FUNCTIONS: &[Function] = &[("yamldecode", 1..=1, yamldecode)];
 
