@@ -1,10 +1,17 @@
 //! `yamldecode`: YAML 1.2 with the booleans, dates and merge keys of YAML 1.1, as the tools read
 //! it.
+//!
+//! `serde-saphyr` parses the text, expands aliases and enforces limits. The tools have their own
+//! rules for scalars and merge keys, which this module applies.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
+use std::fmt;
 use std::sync::Arc;
 
-use saphyr_parser::{Event, Parser, ScalarStyle, StrInput};
+use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
+use serde_saphyr::{
+    DuplicateKeyPolicy, Error, MergeKeyPolicy, NonFiniteFloatPolicy, Spanned, Tagged,
+};
 
 use super::arguments::{Arguments, Outcome};
 use super::table::Function;
@@ -16,7 +23,7 @@ use crate::document::hcl::Number;
 pub(super) const FUNCTIONS: &[Function] = &[("yamldecode", 1..=1, yamldecode)];
 
 /// The maximum nesting of values.
-const DEEPEST: usize = 100;
+const MAX_DEPTH: usize = 100;
 
 /// The key that adds the members of another map.
 const MERGE: &str = "<<";
@@ -28,13 +35,38 @@ fn yamldecode(arguments: &Arguments<'_>) -> Outcome {
     if !is_read_alike(&text) {
         return Err(ValueProblem::ToolOnly("the value of this YAML text"));
     }
-    let mut reader = Reader {
-        parser: Parser::new_from_str(&text),
-        anchors: BTreeMap::new(),
-        may_end_in_block: may_end_in_block(&text),
-        budget: arguments.budget,
+    let text = text.strip_prefix('\u{feff}').unwrap_or(&text);
+    let root = parse(text)?;
+    // The tools indent a block at the top in another way, and add no line break to one at the end.
+    if has_block(text) && (matches!(root.0.value, Content::Text(_)) || may_end_in_block(text)) {
+        return Err(ValueProblem::ToolOnly(
+            "YAML that is a single block, or has one and no final line break",
+        ));
+    }
+    let converter = Converter { text, budget: arguments.budget };
+    if matches!(root.0.value, Content::Null) && converter.source(&root).is_empty() {
+        return Err(ValueProblem::invalid("the document has no value"));
+    }
+    converter.value(&root)
+}
+
+fn parse(text: &str) -> Result<Node, ValueProblem> {
+    let options = serde_saphyr::options! {
+        budget: serde_saphyr::budget! { max_depth: MAX_DEPTH, enforce_alias_anchor_ratio: false },
+        duplicate_keys: DuplicateKeyPolicy::PassThrough,
+        merge_keys: MergeKeyPolicy::AsOrdinary,
+        non_finite_float_policy: NonFiniteFloatPolicy::PassThrough,
+        with_snippet: false,
     };
-    reader.document()
+    serde_saphyr::from_str_with_options(text, options).map_err(|error| {
+        if matches!(error, Error::Budget { .. } | Error::AliasReplayLimitExceeded { .. }) {
+            ValueProblem::TooLarge
+        } else if words_after(text, '!').next().is_some() {
+            ValueProblem::ToolOnly("a YAML value with a tag")
+        } else {
+            ValueProblem::invalid(format!("the text is not YAML: {error}"))
+        }
+    })
 }
 
 /// Whether the parser of the tools certainly reads the same in a text. It ends lines at more characters, and has
@@ -46,6 +78,29 @@ fn is_read_alike(text: &str) -> bool {
         && !["\"#", "'#", ":,", ":]", ":}", "\\/"].iter().any(|it| text.contains(it))
         && words_after(text, '?').chain(words_after(text, ':')).all(str::is_empty)
         && words_after(text, '&').all(|name| name.chars().all(|c| c == '&' || is_of_anchor(c)))
+        && !repeats_anchor(text)
+}
+
+/// Whether two anchors have the same name. If one is inside the other, the tools give the name to
+/// the outer one, and the parser to the inner one.
+fn repeats_anchor(text: &str) -> bool {
+    let mut names = BTreeSet::new();
+    words_after(text, '&')
+        .filter(|name| name.starts_with(is_of_anchor))
+        .any(|name| !names.insert(name))
+}
+
+/// Whether a line ends in the header of a block, such as `|` or `>-`.
+fn has_block(text: &str) -> bool {
+    let is_header = |word: &str| {
+        matches!(word.trim_end_matches(|c: char| "+-".contains(c) || c.is_ascii_digit()), "|" | ">")
+    };
+    text.split(['\n', '\r']).any(|line| {
+        let next = line.split_whitespace().skip(1).chain(["#"]);
+        line.split_whitespace()
+            .zip(next)
+            .any(|(word, next)| is_header(word) && next.starts_with('#'))
+    })
 }
 
 /// The rests of the words that begin with `mark`.
@@ -66,137 +121,130 @@ fn may_end_in_block(text: &str) -> bool {
     !text.ends_with('\n') && !is_outside
 }
 
-struct Reader<'t> {
-    parser: Parser<'t, StrInput<'t>>,
-    /// The values with anchors, by the number that the parser counts up from 1.
-    anchors: BTreeMap<usize, Value>,
-    may_end_in_block: bool,
+/// A value with its tag and its position in the text.
+type Node = Tagged<Spanned<Content>>;
+
+enum Content {
+    Null,
+    /// What the parser takes for a boolean or number. The tools may disagree.
+    Literal,
+    Text(String),
+    Sequence(Vec<Node>),
+    Mapping(Vec<(Node, Node)>),
+}
+
+impl<'de> Deserialize<'de> for Content {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(ContentVisitor)
+    }
+}
+
+struct ContentVisitor;
+
+macro_rules! visit_literals {
+    ($($method:ident($type:ty))*) => {$(
+        fn $method<E>(self, _: $type) -> Result<Content, E> {
+            Ok(Content::Literal)
+        }
+    )*};
+}
+
+impl<'de> Visitor<'de> for ContentVisitor {
+    type Value = Content;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a YAML value")
+    }
+
+    visit_literals! {
+        visit_bool(bool) visit_i64(i64) visit_u64(u64) visit_i128(i128) visit_u128(u128) visit_f64(f64)
+    }
+
+    fn visit_unit<E>(self) -> Result<Content, E> {
+        Ok(Content::Null)
+    }
+
+    fn visit_str<E>(self, text: &str) -> Result<Content, E> {
+        Ok(Content::Text(text.to_owned()))
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Content, A::Error> {
+        let items = std::iter::from_fn(|| items.next_element().transpose());
+        items.collect::<Result<_, _>>().map(Content::Sequence)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Content, A::Error> {
+        let members = std::iter::from_fn(|| members.next_entry().transpose());
+        members.collect::<Result<_, _>>().map(Content::Mapping)
+    }
+}
+
+struct Converter<'t> {
+    text: &'t str,
     budget: &'t Budget,
 }
 
-impl<'t> Reader<'t> {
-    fn next(&mut self) -> Result<Event<'t>, ValueProblem> {
-        match self.parser.next_event() {
-            Some(Ok((event, _))) => Ok(event),
-            Some(Err(error)) => {
-                Err(ValueProblem::invalid(format!("the text is not YAML: {error}")))
-            }
-            None => Err(ValueProblem::invalid("the document is incomplete")),
-        }
+impl Converter<'_> {
+    /// The text of a scalar as written, with its quotes.
+    fn source(&self, node: &Node) -> &str {
+        let span = node.0.defined.span();
+        let bytes = |count: Option<u64>| usize::try_from(count?).ok();
+        let range = bytes(span.byte_offset()).zip(bytes(span.byte_len()));
+        range.and_then(|(start, length)| self.text.get(start..start + length)).unwrap_or_default()
     }
 
-    fn document(&mut self) -> Outcome {
-        let is_start =
-            |event: &Event<'_>| matches!(event, Event::StreamStart | Event::DocumentStart(_));
-        let mut event = self.next()?;
-        while is_start(&event) {
-            event = self.next()?;
+    fn value(&self, node: &Node) -> Outcome {
+        if node.1.is_some() {
+            return Err(ValueProblem::ToolOnly("a YAML value with a tag"));
         }
-        let value = self.value(event, 0)?;
-        match (self.next()?, self.next()?) {
-            (Event::DocumentEnd, Event::StreamEnd) => Ok(value),
-            _ => Err(ValueProblem::invalid("the text has more than one document")),
+        let source = self.source(node);
+        if is_alias(node) {
+            self.budget.charge(size_of::<Value>() + source.len())?;
         }
-    }
-
-    fn value(&mut self, event: Event<'t>, depth: usize) -> Outcome {
-        if depth > DEEPEST {
-            return Err(ValueProblem::TooLarge);
-        }
-        let (anchor, value) = match event {
-            // The tools indent such a block in another way.
-            Event::Scalar(_, ScalarStyle::Literal | ScalarStyle::Folded, ..) if depth == 0 => {
-                return Err(ValueProblem::ToolOnly("a YAML document that is a single block"));
+        match &node.0.value {
+            Content::Null if !source.eq_ignore_ascii_case("null") => Ok(Value::Null),
+            Content::Null | Content::Literal => plain(source),
+            Content::Text(text) if source.starts_with(['"', '\'']) => Ok(text.as_str().into()),
+            // For the tools, a block can be a number or null, too.
+            Content::Text(text) => plain(text),
+            Content::Sequence(items) => {
+                let items: Result<Vec<_>, _> = items.iter().map(|item| self.value(item)).collect();
+                items.map(Value::tuple)
             }
-            // The parser adds a line break to a block at the end, and the tools do not.
-            Event::Scalar(_, ScalarStyle::Literal | ScalarStyle::Folded, ..)
-                if self.may_end_in_block =>
-            {
-                return Err(ValueProblem::ToolOnly("YAML with a block and no final line break"));
-            }
-            Event::Scalar(.., Some(_))
-            | Event::SequenceStart(_, Some(_))
-            | Event::MappingStart(_, Some(_)) => {
-                return Err(ValueProblem::ToolOnly("a YAML value with a tag"));
-            }
-            Event::Scalar(text, style, anchor, None) => (anchor, scalar(&text, style)?),
-            Event::SequenceStart(anchor, None) => (anchor, self.sequence(depth + 1)?),
-            Event::MappingStart(anchor, None) => (anchor, self.mapping(depth + 1)?),
-            Event::Alias(anchor) => return self.alias(anchor, depth),
-            Event::Nothing
-            | Event::StreamStart
-            | Event::StreamEnd
-            | Event::DocumentStart(_)
-            | Event::DocumentEnd
-            | Event::SequenceEnd
-            | Event::MappingEnd => {
-                return Err(ValueProblem::invalid("the document has no value"));
-            }
-        };
-        // Both may have the same name, which the tools give to the outer one and the parser to the inner one.
-        if anchor > 0 && self.anchors.range(anchor..).next().is_some() {
-            return Err(ValueProblem::ToolOnly("a YAML anchor inside another one"));
-        }
-        self.anchors.insert(anchor, value.clone());
-        Ok(value)
-    }
-
-    /// The value that an alias refers to.
-    fn alias(&self, anchor: usize, depth: usize) -> Outcome {
-        let value = self.anchors.get(&anchor).cloned();
-        let value = value.ok_or_else(|| ValueProblem::invalid("a value contains itself"))?;
-        self.budget.charge(value.size().bytes)?;
-        if depth + value.size().depth > DEEPEST {
-            return Err(ValueProblem::TooLarge);
-        }
-        Ok(value)
-    }
-
-    fn sequence(&mut self, depth: usize) -> Outcome {
-        let mut items = Vec::new();
-        loop {
-            let event = self.next()?;
-            if event == Event::SequenceEnd {
-                return Ok(Value::tuple(items));
-            }
-            items.push(self.value(event, depth)?);
-        }
-    }
-
-    fn mapping(&mut self, depth: usize) -> Outcome {
-        let mut members = Vec::new();
-        loop {
-            let event = self.next()?;
-            if event == Event::MappingEnd {
-                return Ok(Value::object(members));
-            }
-            if matches!(event, Event::Alias(_)) {
-                return Err(ValueProblem::ToolOnly("a YAML alias as a key"));
-            }
-            let key = self.value(event, depth)?.as_text();
-            let key = key.ok_or_else(|| ValueProblem::invalid("a key is not a string"))?;
-            let event = self.next()?;
-            let value = self.value(event, depth)?;
-            if &*key == MERGE {
-                if value.as_sequence().is_some() {
-                    // Only newer versions of the tools accept several maps.
-                    return Err(ValueProblem::ToolOnly("a merged list of maps"));
+            Content::Mapping(members) => {
+                if !is_alias(node) && members.iter().any(|(key, _)| is_alias(key)) {
+                    return Err(ValueProblem::ToolOnly("a YAML alias as a key"));
                 }
-                let merged = value.as_mapping();
-                let (_, merged) = merged
-                    .ok_or_else(|| ValueProblem::invalid("the value of `<<` must be a map"))?;
-                members.extend(merged.iter().map(|(key, value)| (Arc::clone(key), value.clone())));
-            } else {
-                members.push((key, value));
+                self.object(members)
             }
         }
+    }
+
+    /// The last value of a key counts, even if it comes from a merged map.
+    fn object(&self, nodes: &[(Node, Node)]) -> Outcome {
+        let mut members = Vec::new();
+        for (key, value) in nodes {
+            let key = self.value(key)?.as_text();
+            let key = key.ok_or_else(|| ValueProblem::invalid("a key is not a string"))?;
+            let value = self.value(value)?;
+            if &*key != MERGE {
+                members.push((key, value));
+            } else if let Some((_, merged)) = value.as_mapping() {
+                members.extend(merged.iter().map(|(key, value)| (Arc::clone(key), value.clone())));
+            } else if value.as_sequence().is_some() {
+                // Only newer versions of the tools accept several maps.
+                return Err(ValueProblem::ToolOnly("a merged list of maps"));
+            } else {
+                return Err(ValueProblem::invalid("the value of `<<` must be a map"));
+            }
+        }
+        Ok(Value::object(members))
     }
 }
 
-fn scalar(text: &str, style: ScalarStyle) -> Outcome {
-    // For the tools, a block can be a number or null, too.
-    let is_quoted = matches!(style, ScalarStyle::SingleQuoted | ScalarStyle::DoubleQuoted);
-    if is_quoted { Ok(text.into()) } else { plain(text) }
+/// Whether a node is an alias or part of one.
+fn is_alias(node: &Node) -> bool {
+    node.0.referenced != node.0.defined
 }
 
 /// The value of a text without quotes.
@@ -289,13 +337,17 @@ mod tests {
 
     #[test]
     fn only_quotes_keep_a_number_as_text() {
-        for (text, style, expected) in [
-            ("+1", ScalarStyle::Folded, "1"),
-            ("No", ScalarStyle::Literal, "false"),
-            ("+1\n", ScalarStyle::Literal, "+1\n"),
-            ("+1", ScalarStyle::SingleQuoted, "+1"),
+        for (text, expected) in [
+            ("- >-\n  +1\n", "1"),
+            ("- |-\n  No\n", "false"),
+            ("- |\n  +1\n", "+1\n"),
+            ("- '+1'", "+1"),
+            ("# é\n- &a \"1.10\"", "1.10"),
+            ("# é\n- &a 1.10 # b", "1.1"),
         ] {
-            assert_eq!(&*scalar(text, style).unwrap().as_text().unwrap(), expected);
+            let list = Converter { text, budget: &Budget::default() }.value(&parse(text).unwrap());
+            let first = list.unwrap().as_sequence().unwrap().1[0].as_text().unwrap();
+            assert_eq!(&*first, expected, "{text}");
         }
     }
 
