@@ -1,7 +1,7 @@
 //! The SHA-256 of files.
 
 use std::fs::File;
-use std::io::{self, Read};
+use std::io::{self, Write};
 use std::path::Path;
 
 use sha2::{Digest, Sha256};
@@ -18,7 +18,7 @@ pub(super) const LARGEST: u64 = 8 << 30;
 const LARGE: u64 = 1 << 30;
 
 /// Opens a package for reading, if it is not too large.
-pub(super) fn open_package(path: &Path) -> io::Result<io::Take<File>> {
+fn open_package(path: &Path) -> io::Result<io::Take<File>> {
     let file = open_file(&real_path(path)?)?;
     let found = file.get_ref().metadata()?;
     if found.len() > LARGEST {
@@ -36,18 +36,18 @@ pub(super) fn open_package(path: &Path) -> io::Result<io::Take<File>> {
 
 /// The SHA-256 of the package at `path`, which is read in chunks.
 pub fn sha256(path: &Path) -> Result<Sha256Digest, DiskError> {
-    let hash = || -> io::Result<Sha256Digest> {
-        let mut file = open_package(path)?;
-        let mut hasher = Sha256::new();
-        let mut buffer = ReadBuffer::new(ReadBuffer::USUAL);
-        loop {
-            match file.read(&mut buffer)? {
-                0 => return Ok(Sha256Digest(hasher.finalize().into())),
-                count => hasher.update(&buffer[..count]),
-            }
-        }
-    };
-    hash().map_err(DiskError::on("read", path))
+    let (digest, _) = hash_package(path, io::sink()).map_err(DiskError::on("read", path))?;
+    Ok(digest)
+}
+
+/// The SHA-256 and size of the package at `path`, whose bytes are also written to `copy`.
+pub(super) fn hash_package(path: &Path, mut copy: impl Write) -> io::Result<(Sha256Digest, u64)> {
+    let mut hasher = Sha256::new();
+    let size = ReadBuffer::new(ReadBuffer::USUAL).for_each_chunk(open_package(path)?, |chunk| {
+        hasher.update(chunk);
+        copy.write_all(chunk)
+    })?;
+    Ok((Sha256Digest(hasher.finalize().into()), size))
 }
 
 /// The SHA-256 of a path's text, for file names derived from the path.

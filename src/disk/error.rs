@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use crate::disk::rooted_path::LinkOnTheWay;
 use crate::disk::system;
+use crate::disk::walk::OverLimit;
 use crate::failure::{Advice, ExitCode, Failure};
 
 #[derive(Debug, thiserror::Error)]
@@ -20,6 +21,11 @@ impl DiskError {
     /// Returns a closure that adds `action` and `path` to an I/O error.
     pub fn on(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
         move |source| Self { action, path: path.to_owned(), source }
+    }
+
+    /// Whether a walk exceeded its [`WalkLimits`](crate::disk::WalkLimits).
+    pub fn is_over_limit(&self) -> bool {
+        matches!(self.source.get_ref(), Some(cause) if cause.is::<OverLimit>())
     }
 
     /// Whether this user has no permission, or the file system is read-only.

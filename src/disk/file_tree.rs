@@ -23,7 +23,7 @@
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
@@ -303,24 +303,18 @@ impl FileTree for RootedPath {
 
     fn files(&self, dir: &Path) -> Result<Vec<PathBuf>, DiskError> {
         let top = self.join(dir);
-        // Only directories are entered below it, so that no further path has to be checked for links.
-        let mut dirs = if top.is_there()? { vec![top] } else { Vec::new() };
         let mut files = Vec::new();
-        while let Some(dir) = dirs.pop() {
-            let unreadable = || DiskError::on("read the directory", &dir);
-            let entries = match fs::read_dir(&dir) {
-                Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
-                entries => entries.map_err(unreadable())?,
+        if !top.is_there()? {
+            return Ok(files);
+        }
+        // The walk follows no links, so no further path has to be checked.
+        for entry in disk::walk(&top, disk::WalkLimits::default()) {
+            let entry = match entry {
+                Err(error) if error.source.kind() == io::ErrorKind::NotFound => continue,
+                entry => entry?,
             };
-            for entry in entries {
-                let entry = entry.map_err(unreadable())?;
-                let path = dir.join(entry.file_name());
-                let kind = entry.file_type().map_err(unreadable())?;
-                if kind.is_dir() {
-                    dirs.push(path);
-                } else if kind.is_file() && !disk::is_temp_file(&path) {
-                    files.extend(path.strip_prefix(self).map(Path::to_owned));
-                }
+            if entry.file_type().is_file() && !disk::is_temp_file(entry.path()) {
+                files.extend(entry.path().strip_prefix(self).map(Path::to_owned));
             }
         }
         Ok(files)

@@ -14,7 +14,7 @@
 //! | the name of a Windows device or stream | [`SafePath`] refuses it on Windows |
 //! | a planted symbolic link below a directory that the user specified redirects writes | everything that writes, deletes or locks takes a [`RootedPath`], which refuses links on the way |
 //! | a symbolic link in place of a directory to delete | [`remove_dir_all`] removes the link, never its target |
-//! | endlessly nested directories exhaust the stack | [`stamps_below`] does not recurse into each of them |
+//! | endlessly nested directories exhaust the stack | [`walk()`] does not recurse, and limits the depth |
 //! | a link in a downloaded tree points outside | [`detach`] refuses it, and [`Boundary`] does not read it |
 //! | a file too large for memory | [`read_capped`] stops at its cap |
 //! | a symbolic link with the name of a partial download | [`TempFile::continue_beside`] compares file and name after opening, and writes to its own file instead |
@@ -24,7 +24,7 @@ mod blocking;
 mod boundary;
 mod case;
 mod copy;
-mod copy_visible;
+mod copy_tree;
 mod detach;
 mod digest;
 mod directory;
@@ -36,12 +36,10 @@ mod link;
 mod list;
 mod lock;
 mod partial;
-mod place;
 mod private_dir;
 mod read;
 mod read_buffer;
 mod record_lock;
-mod resolve;
 mod rooted_path;
 mod safe_path;
 mod space;
@@ -51,14 +49,15 @@ mod system;
 mod temp;
 mod tree;
 mod wait;
+mod walk;
 mod way;
 mod write;
 
 pub use blocking::on_blocking_pool;
 pub use boundary::{Boundary, BoundaryError, LinkedFile};
 pub use case::ignores_case;
-pub use copy::{copy_hashed, copy_tree};
-pub use copy_visible::share_visible_tree;
+pub use copy::{copy_hashed, copy_into};
+pub use copy_tree::{CopyOptions, Placement, copy_tree, copy_tree_hashed};
 pub use detach::{DetachError, detach, lookups};
 pub use digest::{sha256, sha256_of_path};
 pub use directory::{
@@ -72,20 +71,19 @@ pub use link::link_dir;
 pub use list::{file_names, sorted_entries};
 pub use lock::{FileLock, stop_waiting};
 pub use partial::{digest_of_partial, partial_name};
-pub use place::{Placement, copy_into, link_tree, place_tree};
 pub use private_dir::{create_private_dir_all, is_world_writable};
 pub use read::{open_file, read_capped};
 pub use read_buffer::{AlignedReader, ReadBuffer};
 pub use record_lock::RecordLock;
-pub use resolve::{resolve_links, with_slashes};
 pub use rooted_path::RootedPath;
 pub use safe_path::{NameProblem, SafePath, SafePathError};
 pub use space::require_space;
 pub use stale::{has_temps_in_use, remove_stale_temps, remove_stale_temps_below};
 pub use stamp::{FileStamp, dirs_below, seal_below, stamps_below, touch, wait_for_clock};
-pub use system::link_to_dir;
+pub use system::symlink_dir;
 pub use temp::{TempFile, is_temp_file};
-pub use tree::{TreeContent, copy_whole_tree, tree_content};
+pub use tree::{TreeContent, tree_content};
 pub use wait::when_free;
-pub use way::{Way, real_path};
+pub use walk::{Walk, WalkLimits, walk};
+pub use way::{Way, real_path, resolve_links, with_slashes};
 pub use write::{write_all_atomically, write_atomically, write_atomically_private};

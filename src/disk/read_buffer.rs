@@ -7,6 +7,8 @@
 use std::io::{self, BufRead, Read};
 use std::ops::{Deref, DerefMut, Range};
 
+use sha2::Digest;
+
 /// A multiple of the cache line size, which is 64 bytes.
 const PAGE: usize = 4096;
 
@@ -27,6 +29,35 @@ impl ReadBuffer {
         // If the address cannot be determined, the buffer is not aligned, which is only slower.
         let start = bytes.as_ptr().align_offset(PAGE).min(PAGE);
         Self { bytes, range: start..start + size }
+    }
+
+    /// Reads `reader` to its end and passes each chunk to `consume`. Returns the number of bytes.
+    pub fn for_each_chunk(
+        &mut self,
+        mut reader: impl Read,
+        mut consume: impl FnMut(&[u8]) -> io::Result<()>,
+    ) -> io::Result<u64> {
+        let mut size = 0;
+        loop {
+            match reader.read(self) {
+                Ok(0) => return Ok(size),
+                Ok(count) => {
+                    consume(&self[..count])?;
+                    size += count as u64;
+                }
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                Err(error) => return Err(error),
+            }
+        }
+    }
+
+    /// Adds the rest of `reader` to `hasher`.
+    pub fn hash(&mut self, reader: impl Read, hasher: &mut impl Digest) -> io::Result<()> {
+        let update = |chunk: &[u8]| {
+            hasher.update(chunk);
+            Ok(())
+        };
+        self.for_each_chunk(reader, update).map(drop)
     }
 }
 

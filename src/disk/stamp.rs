@@ -1,7 +1,6 @@
 //! Detecting changes to a file without reading it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ffi::OsString;
 use std::fs::{self, Metadata, OpenOptions};
 use std::io;
 use std::path::Path;
@@ -10,7 +9,7 @@ use std::time::{Duration, SystemTime, SystemTimeError, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
 
-use crate::disk::{DiskError, RootedPath, system};
+use crate::disk::{DiskError, RootedPath, WalkLimits, system, walk, with_slashes};
 
 /// How far files are dated back, so that later changes cannot fall into the same tick of a coarse
 /// clock.
@@ -77,24 +76,24 @@ impl FileStamp {
 /// The stamps of all files below `dir`, by relative path with `/`.
 pub fn stamps_below(dir: &Path) -> Result<BTreeMap<String, FileStamp>, DiskError> {
     let mut stamps = BTreeMap::new();
-    visit(dir, &mut |name, metadata| {
-        if !metadata.is_dir() {
-            stamps.insert(key(name), FileStamp::of_metadata(metadata)?);
+    for entry in walk(dir, WalkLimits::default()) {
+        let entry = entry?;
+        if !entry.file_type().is_dir() {
+            stamps.insert(key(entry.relative_path()), FileStamp::of(entry.path())?);
         }
-        Ok(())
-    })?;
+    }
     Ok(stamps)
 }
 
 /// The relative paths of all directories below `dir`.
 pub fn dirs_below(dir: &Path) -> Result<BTreeSet<String>, DiskError> {
     let mut dirs = BTreeSet::new();
-    visit(dir, &mut |name, metadata| {
-        if metadata.is_dir() {
-            dirs.insert(key(name));
+    for entry in walk(dir, WalkLimits::default()) {
+        let entry = entry?;
+        if entry.file_type().is_dir() {
+            dirs.insert(key(entry.relative_path()));
         }
-        Ok(())
-    })?;
+    }
     Ok(dirs)
 }
 
@@ -107,13 +106,11 @@ pub fn wait_for_clock() {
 /// changes a file's stamp. Files whose time cannot be set keep it.
 pub fn seal_below(dir: &Path) -> Result<BTreeMap<String, FileStamp>, DiskError> {
     let time = SystemTime::now() - BACK;
-    let mut files = Vec::new();
-    visit(dir, &mut |name, metadata| {
-        files.extend(metadata.is_file().then(|| name.to_owned()));
-        Ok(())
-    })?;
-    for name in files {
-        set_modified(&dir.join(name), time).unwrap_or_else(|error| log_failure(&error));
+    for entry in walk(dir, WalkLimits::default()) {
+        let entry = entry?;
+        if entry.file_type().is_file() {
+            set_modified(entry.path(), time).unwrap_or_else(|error| log_failure(&error));
+        }
     }
     stamps_below(dir)
 }
@@ -138,35 +135,10 @@ fn set_modified(path: &Path, time: SystemTime) -> Result<(), DiskError> {
     set().map_err(DiskError::on("set the time of", path))
 }
 
-/// Calls `take` with the relative path of everything below `dir`. Keeps its own list instead of
-/// recursing, so deeply nested untrusted directories cannot exhaust the stack.
-pub(super) fn visit(
-    dir: &Path,
-    take: &mut dyn FnMut(&Path, &Metadata) -> io::Result<()>,
-) -> Result<(), DiskError> {
-    let mut open = vec![(dir.to_owned(), OsString::new())];
-    while let Some((dir, prefix)) = open.pop() {
-        let unreadable = || DiskError::on("read the directory", &dir);
-        for entry in fs::read_dir(&dir).map_err(unreadable())? {
-            let entry = entry.map_err(unreadable())?;
-            let path = entry.path();
-            let metadata = entry.metadata().map_err(DiskError::on("access", &path))?;
-            let mut name = prefix.clone();
-            name.push(entry.file_name());
-            take(Path::new(&name), &metadata).map_err(DiskError::on("access", &path))?;
-            if metadata.is_dir() {
-                name.push("/");
-                open.push((path, name));
-            }
-        }
-    }
-    Ok(())
-}
-
 /// A relative path as text. One that is not UTF-8 is escaped, after a `/` that no other starts with.
 fn key(name: &Path) -> String {
     let escaped = || format!("/{}", name.as_os_str().as_encoded_bytes().escape_ascii());
-    name.to_str().map_or_else(escaped, str::to_owned)
+    name.to_str().map_or_else(escaped, |_| with_slashes(name))
 }
 
 pub(super) fn not_regular() -> io::Error {

@@ -77,18 +77,6 @@ pub(super) fn sync_dir(_dir: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Creates the symbolic link `link` to the directory `target`, which should be an absolute path.
-#[cfg(unix)]
-pub fn link_to_dir(target: &Path, link: &Path) -> io::Result<()> {
-    std::os::unix::fs::symlink(target, link)
-}
-
-/// Creates the symbolic link `link` to the directory `target`, which should be an absolute path.
-#[cfg(windows)]
-pub fn link_to_dir(target: &Path, link: &Path) -> io::Result<()> {
-    std::os::windows::fs::symlink_dir(target, link)
-}
-
 /// Creates the link `link` to `target`, of the same kind as the link `model`.
 #[cfg(unix)]
 pub(super) fn link_to(target: &Path, _model: &Path, link: &Path) -> io::Result<()> {
@@ -303,19 +291,19 @@ pub(super) fn reflink(_from: &Path, _to: &Path) -> io::Result<bool> {
 
 /// Creates a link to a directory.
 #[cfg(unix)]
-pub(super) fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
+pub fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
     std::os::unix::fs::symlink(target, link)
 }
 
 /// Creates a link to a directory. This requires a privilege or the developer mode.
 #[cfg(windows)]
-pub(super) fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
+pub fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
     std::os::windows::fs::symlink_dir(target, link)
 }
 
 /// This system has no links.
 #[cfg(not(any(unix, windows)))]
-pub(super) fn symlink_dir(_target: &Path, _link: &Path) -> io::Result<()> {
+pub fn symlink_dir(_target: &Path, _link: &Path) -> io::Result<()> {
     Err(io::ErrorKind::Unsupported.into())
 }
 

@@ -1,21 +1,20 @@
-//! Whole file trees including hidden files: computing their digest, and copying them while
-//! computing it.
+//! The digest of a whole file tree, including hidden files.
 //!
 //! Two trees have the same digest if their names, kinds, contents, link targets and executable bits
 //! are equal. Times and other permissions do not count, because volumes and CI caches change them.
 
-use std::fs::{self, DirEntry, Metadata};
-use std::io::{self, Read, Write};
+use std::fs;
+use std::io::{self, Write};
 use std::path::Path;
 
 use sha2::{Digest, Sha256};
+use walkdir::DirEntry;
 
+use crate::disk::copy_tree::special_file;
 use crate::disk::digest::LARGEST;
-use crate::disk::{DiskError, open_file, system};
+use crate::disk::walk::metadata;
+use crate::disk::{DiskError, ReadBuffer, WalkLimits, open_file, system, walk};
 use crate::hash::Sha256Digest;
-
-/// Most files in modules are smaller.
-const BUFFER: usize = 64 << 10;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TreeContent {
@@ -27,121 +26,87 @@ pub struct TreeContent {
 
 /// Reads the tree below `dir`.
 pub fn tree_content(dir: &Path) -> Result<TreeContent, DiskError> {
-    Walk::new().finish(dir, None)
+    let mut hasher = TreeHasher::new();
+    for entry in walk(dir, TreeHasher::LIMITS) {
+        hasher.add(&entry?, None)?;
+    }
+    Ok(hasher.finish())
 }
 
-/// Copies everything below `from` to the empty directory `to`, and returns the digest and size of
-/// what was read. Preserves links, and modes as far as the umask allows.
-pub fn copy_whole_tree(from: &Path, to: &Path) -> Result<TreeContent, DiskError> {
-    Walk::new().finish(from, Some(to))
-}
-
-/// The maximum nesting depth, since the walk is recursive.
-const DEEPEST: usize = 256;
-
-struct Walk {
-    depth: usize,
+/// Computes a [`TreeContent`] from the entries of a [`walk()`], in their order.
+pub(super) struct TreeHasher {
+    /// The number of directories whose end has not been hashed yet, including the root.
+    open_dirs: usize,
     hasher: Sha256,
     bytes: u64,
-    buffer: Vec<u8>,
+    buffer: ReadBuffer,
 }
 
-impl Walk {
-    fn new() -> Self {
-        Self { depth: 0, hasher: Sha256::new(), bytes: 0, buffer: vec![0; BUFFER] }
+impl TreeHasher {
+    pub(super) const LIMITS: WalkLimits = WalkLimits { depth: 256, entries: usize::MAX };
+
+    pub(super) fn new() -> Self {
+        let buffer = ReadBuffer::new(ReadBuffer::USUAL);
+        Self { open_dirs: 1, hasher: Sha256::new(), bytes: 0, buffer }
     }
 
-    fn finish(mut self, from: &Path, to: Option<&Path>) -> Result<TreeContent, DiskError> {
-        self.directory(from, to)?;
-        Ok(TreeContent { digest: Sha256Digest(self.hasher.finalize().into()), bytes: self.bytes })
-    }
-
-    fn directory(&mut self, from: &Path, to: Option<&Path>) -> Result<(), DiskError> {
-        let unreadable = || DiskError::on("read the directory", from);
-        if self.depth == DEEPEST {
-            let text = format!("directories are nested more than {DEEPEST} levels deep");
-            return Err(unreadable()(io::Error::other(text)));
+    /// Hashes the next entry. A regular file is also written to `copy`, so that it is read only once.
+    pub(super) fn add(&mut self, entry: &DirEntry, copy: Option<&Path>) -> Result<(), DiskError> {
+        let (path, kind) = (entry.path(), entry.file_type());
+        self.close_dirs(entry.depth());
+        self.add_text(entry.file_name().as_encoded_bytes());
+        if kind.is_symlink() {
+            let target = fs::read_link(path).map_err(DiskError::on("read the link", path))?;
+            self.hasher.update(b"l");
+            self.add_text(target.as_os_str().as_encoded_bytes());
+        } else if kind.is_dir() {
+            self.hasher.update(b"d");
+            self.open_dirs += 1;
+        } else if kind.is_file() {
+            self.add_file(entry, copy)?;
+        } else {
+            return Err(DiskError::on("read", path)(special_file()));
         }
-        self.depth += 1;
-        let entries = fs::read_dir(from).map_err(unreadable())?;
-        let mut entries: Vec<DirEntry> = entries.collect::<Result<_, _>>().map_err(unreadable())?;
-        entries.sort_by_key(DirEntry::file_name);
-        for entry in &entries {
-            let target = to.map(|to| to.join(entry.file_name()));
-            self.entry(entry, target.as_deref())?;
-        }
-        self.depth -= 1;
-        // Names are never empty, so this marks the end of the directory.
-        self.hasher.update(0_u64.to_be_bytes());
         Ok(())
     }
 
-    fn entry(&mut self, entry: &DirEntry, to: Option<&Path>) -> Result<(), DiskError> {
-        let from = entry.path();
-        let metadata = entry.metadata().map_err(DiskError::on("access", &from))?;
-        let name = entry.file_name();
-        let name = name.as_encoded_bytes();
-        self.hasher.update((name.len() as u64).to_be_bytes());
-        self.hasher.update(name);
-        if metadata.is_symlink() {
-            return self.link(&from, to);
-        }
-        if metadata.is_dir() {
-            self.hasher.update(b"d");
-            if let Some(to) = to {
-                let created = system::create_dir_like(&metadata, to);
-                created.map_err(DiskError::on("create the directory", to))?;
-            }
-            self.directory(&from, to)
-        } else if metadata.is_file() {
-            let is_executable = system::identity(&metadata).mode & 0o100 != 0;
-            self.hasher.update(if is_executable { b"x" } else { b"f" });
-            self.file(&from, &metadata, to)
-        } else {
-            let error = io::Error::other("it is not a file, directory or link");
-            Err(DiskError::on("read", &from)(error))
+    pub(super) fn finish(mut self) -> TreeContent {
+        self.close_dirs(0);
+        TreeContent { digest: Sha256Digest(self.hasher.finalize().into()), bytes: self.bytes }
+    }
+
+    fn close_dirs(&mut self, remaining: usize) {
+        while self.open_dirs > remaining {
+            // Names are never empty, so this marks the end of a directory.
+            self.add_text(b"");
+            self.open_dirs -= 1;
         }
     }
 
-    fn link(&mut self, from: &Path, to: Option<&Path>) -> Result<(), DiskError> {
-        let leads_to = fs::read_link(from).map_err(DiskError::on("read the link", from))?;
-        let text = leads_to.as_os_str().as_encoded_bytes();
-        self.hasher.update(b"l");
+    fn add_text(&mut self, text: &[u8]) {
         self.hasher.update((text.len() as u64).to_be_bytes());
         self.hasher.update(text);
-        let Some(to) = to else { return Ok(()) };
-        system::link_to(&leads_to, from, to).map_err(DiskError::on("create a link at", to))
     }
 
-    fn file(
-        &mut self,
-        from: &Path,
-        metadata: &Metadata,
-        to: Option<&Path>,
-    ) -> Result<(), DiskError> {
+    fn add_file(&mut self, entry: &DirEntry, copy: Option<&Path>) -> Result<(), DiskError> {
+        let (path, metadata) = (entry.path(), metadata(entry)?);
         if self.bytes.saturating_add(metadata.len()) > LARGEST {
             let text = format!("the files exceed {} GiB in total", LARGEST >> 30);
-            return Err(DiskError::on("read", from)(io::Error::other(text)));
+            return Err(DiskError::on("read", path)(io::Error::other(text)));
         }
-        let mut source = open_file(from).map_err(DiskError::on("open", from))?;
-        let create = |to| system::create_like(metadata, to).map_err(DiskError::on("create", to));
-        let mut target = to.map(create).transpose()?;
-        let mut hasher = Sha256::new();
-        loop {
-            let count = source.read(&mut self.buffer);
-            let count = count.map_err(DiskError::on("read", from))?;
-            if count == 0 {
-                break;
-            }
-            let piece = &self.buffer[..count];
-            hasher.update(piece);
-            self.bytes += count as u64;
-            if let Some(target) = &mut target {
-                let written = target.write_all(piece);
-                written.map_err(DiskError::on("write a copy of", from))?;
-            }
-        }
-        self.hasher.update(hasher.finalize());
+        let source = open_file(path).map_err(DiskError::on("open", path))?;
+        let create = |to| system::create_like(&metadata, to).map_err(DiskError::on("create", to));
+        let mut copy = copy.map(create).transpose()?;
+        let (mut content, mut action) = (Sha256::new(), "read");
+        let read = self.buffer.for_each_chunk(source, |chunk| {
+            content.update(chunk);
+            let written = copy.as_mut().map_or(Ok(()), |copy| copy.write_all(chunk));
+            written.inspect_err(|_| action = "write a copy of")
+        });
+        self.bytes += read.map_err(DiskError::on(action, path))?;
+        let is_executable = system::identity(&metadata).mode & 0o100 != 0;
+        self.hasher.update(if is_executable { b"x" } else { b"f" });
+        self.hasher.update(content.finalize());
         Ok(())
     }
 }
@@ -166,12 +131,22 @@ mod tests {
         let (from, to) = (root.path().join("from"), root.path().join("to"));
         tree(&from);
         fs::create_dir(&to).unwrap();
-        let content = copy_whole_tree(&from, &to).unwrap();
+        let content = crate::disk::copy_tree_hashed(&from, &to).unwrap();
         assert_eq!(content.bytes, 4);
         assert_eq!(tree_content(&from).unwrap(), content);
         assert_eq!(tree_content(&to).unwrap(), content);
         assert_eq!(fs::read(to.join(".git/HEAD")).unwrap(), b"ref");
         assert_eq!(fs::read_link(to.join("link")).unwrap(), Path::new("/nowhere"));
+    }
+
+    #[test]
+    fn digests_in_existing_caches_stay_valid() {
+        let root = tempfile::tempdir().unwrap();
+        tree(root.path());
+        assert_eq!(
+            tree_content(root.path()).unwrap().digest.to_string(),
+            "60ae8cb050f07b8c5c1b31ce07b2025d469dfe38a1136d41171dc0a6d762d072"
+        );
     }
 
     #[test]

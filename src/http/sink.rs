@@ -1,7 +1,7 @@
 //! Hashes and writes the bytes of a package on a separate thread, while the next bytes arrive.
 
 use std::fs::File;
-use std::io::{self, BufWriter, Read, Seek, Write};
+use std::io::{self, BufWriter, Seek, Write};
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
@@ -10,7 +10,7 @@ use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::sync::oneshot;
 use tokio::task::{JoinHandle, spawn_blocking};
 
-use crate::disk::{DiskError, TempFile};
+use crate::disk::{DiskError, ReadBuffer, TempFile};
 use crate::hash::Sha256Digest;
 
 /// How many pieces may wait. The HTTP library returns up to about 400 KiB at once, so this limits
@@ -149,15 +149,7 @@ fn hash_rest(file: &mut File, hasher: &mut Sha256) -> io::Result<()> {
     if file.metadata()?.len() == 0 {
         return Ok(());
     }
-    let mut buffer = vec![0; WRITE_SIZE];
-    loop {
-        match file.read(&mut buffer) {
-            Ok(0) => return Ok(()),
-            Ok(count) => hasher.update(&buffer[..count]),
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            Err(error) => return Err(error),
-        }
-    }
+    ReadBuffer::new(ReadBuffer::USUAL).hash(file, hasher)
 }
 
 fn rewind(file: &mut File) -> io::Result<()> {

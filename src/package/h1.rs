@@ -14,12 +14,12 @@
 use std::collections::HashMap;
 use std::fmt::{Display, Write as _};
 use std::fs;
-use std::io::{self, Read as _};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use sha2::{Digest as _, Sha256};
 
-use crate::disk::{ReadBuffer, SafePath, open_file, real_path};
+use crate::disk::{DiskError, ReadBuffer, SafePath, WalkLimits, open_file, real_path, walk};
 use crate::failure::{Advice, ExitCode, Failure};
 use crate::hash::{PackageHash, Sha256Digest};
 
@@ -119,36 +119,36 @@ pub(super) fn digest_of_lines<N: AsRef<[u8]>, C: Display>(mut lines: Vec<(N, C)>
 /// All files below a directory, including hidden ones. Links are listed, not followed. The limits
 /// are checked before any content is read.
 fn files_below(root: &Path) -> Result<Vec<PathBuf>, DirectoryHashError> {
-    let mut files = Vec::new();
-    let (mut entries, mut bytes) = (0, 0_u64);
-    let mut directories = vec![(root.to_owned(), 1)];
-    while let Some((directory, depth)) = directories.pop() {
-        let read = |source| DirectoryHashError::Read { path: directory.clone(), source };
-        for entry in fs::read_dir(&directory).map_err(read)? {
-            let entry = entry.map_err(read)?;
-            let path = entry.path();
-            entries += 1;
-            if entry.file_type().map_err(read)?.is_dir() {
-                directories.push((path, depth + 1));
-            } else {
-                if path.is_symlink() {
-                    real_path(&path).map_err(read)?;
-                }
-                // Follows links, because the content of their targets is read, too.
-                let size = fs::metadata(&path).map_or(0, |found| found.len());
-                bytes = bytes.saturating_add(size);
-                files.push(path);
+    let too_large = || DirectoryHashError::TooLarge { path: root.to_owned() };
+    let (mut files, mut bytes) = (Vec::new(), 0_u64);
+    let entries = usize::try_from(MAX_ENTRIES).unwrap_or(usize::MAX);
+    for entry in walk(root, WalkLimits { depth: SafePath::MAX_DEPTH, entries }) {
+        let entry = match entry {
+            Ok(entry) if entry.file_type().is_dir() => continue,
+            Ok(entry) => entry,
+            Err(error) if error.is_over_limit() => return Err(too_large()),
+            Err(DiskError { path, source, .. }) => {
+                return Err(DirectoryHashError::Read { path, source });
             }
-            if entries > MAX_ENTRIES || bytes > MAX_CONTENT || depth > SafePath::MAX_DEPTH {
-                let path = root.to_owned();
-                return Err(DirectoryHashError::TooLarge { path });
-            }
+        };
+        if entry.file_type().is_symlink() {
+            let path = entry.path().parent().unwrap_or(root).to_owned();
+            real_path(entry.path()).map_err(|source| DirectoryHashError::Read { path, source })?;
         }
+        // Follows links, because the content of their targets is read, too.
+        bytes = bytes.saturating_add(fs::metadata(entry.path()).map_or(0, |found| found.len()));
+        if bytes > MAX_CONTENT {
+            return Err(too_large());
+        }
+        files.push(entry.into_path());
     }
     Ok(files)
 }
 
-fn digest_of_file(path: &Path, buffer: &mut [u8]) -> Result<Sha256Digest, DirectoryHashError> {
+fn digest_of_file(
+    path: &Path,
+    buffer: &mut ReadBuffer,
+) -> Result<Sha256Digest, DirectoryHashError> {
     let mut hash = Sha256::new();
     read_file(path, buffer, |bytes| hash.update(bytes))?;
     Ok(Sha256Digest(hash.finalize().into()))
@@ -157,7 +157,7 @@ fn digest_of_file(path: &Path, buffer: &mut [u8]) -> Result<Sha256Digest, Direct
 /// Passes the content of the regular file at `path` to `consume`, piece by piece.
 pub(super) fn read_file(
     path: &Path,
-    buffer: &mut [u8],
+    buffer: &mut ReadBuffer,
     mut consume: impl FnMut(&[u8]),
 ) -> Result<(), DirectoryHashError> {
     let read = |source| DirectoryHashError::Read { path: path.to_owned(), source };
@@ -165,15 +165,11 @@ pub(super) fn read_file(
     if !fs::metadata(path).map_err(read)?.is_file() {
         return Err(DirectoryHashError::NoFile { path: path.to_owned() });
     }
-    let mut file = open_file(path).map_err(read)?;
-    loop {
-        match file.read(buffer) {
-            Ok(0) => return Ok(()),
-            Ok(count) => consume(&buffer[..count]),
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            Err(error) => return Err(read(error)),
-        }
-    }
+    let consume = |chunk: &[u8]| {
+        consume(chunk);
+        Ok(())
+    };
+    buffer.for_each_chunk(open_file(path).map_err(read)?, consume).map(drop).map_err(read)
 }
 
 /// The name of a file relative to a directory, with `/` as separator: any bytes on Unix, UTF-8

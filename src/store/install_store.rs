@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::address::ProviderAddr;
-use crate::disk::{self, DiskError, RootedPath, TempDir};
+use crate::disk::{self, CopyOptions, DiskError, RootedPath, TempDir};
 use crate::document::PackageId;
 use crate::hash::PackageHash;
 use crate::package::{UnpackedPackage, VerifiedPackage, h1_of_directory, plugin_in};
@@ -136,7 +136,7 @@ impl InstallStore {
         if let Err(error) = disk::make_executable(&plugin) {
             log::info!("{error} ({}): copying {id} instead", error.source);
             let (dir, staged) = (self.dir(id), self.staging(id)?);
-            disk::copy_tree(&dir, staged.path())?;
+            disk::copy_tree(&dir, staged.path(), CopyOptions::RESOLVED)?;
             disk::make_executable(&staged.path().join(plugin.file_name().unwrap_or_default()))?;
             staged.persist(&dir)?;
         }
@@ -179,7 +179,7 @@ impl InstallStore {
         let is_installed = parent(package.path()) == parent(&self.dir(package.id()));
         let is_linked = self.links == Links::Made
             && !is_installed
-            && disk::link_to_dir(package.path(), &staged.path().join(LINK)).is_ok();
+            && disk::symlink_dir(package.path(), &staged.path().join(LINK)).is_ok();
         if is_linked {
             return Ok(self.ready(package.id(), h1, Content::Link(staged)));
         }
@@ -227,7 +227,7 @@ impl InstalledPackage {
             Content::Staged(dir) | Content::Link(dir) => dir.path(),
             Content::Cached { files, .. } => files,
         };
-        let placement = disk::place_tree(files, to)?;
+        let placement = disk::copy_tree(files, to, CopyOptions::REFLINKED)?;
         log::info!("placed the files of {} by {placement}", self.id);
         Ok(())
     }
@@ -260,7 +260,7 @@ impl InstalledPackage {
         let sibling = self.store.siblings.as_ref().and_then(|it| it.dir(&self.id, &self.h1));
         if let Some(sibling) = sibling {
             let staged = self.store.staging(&self.id)?;
-            if disk::link_tree(&sibling, staged.path()).is_ok() {
+            if disk::copy_tree(&sibling, staged.path(), CopyOptions::HARD_LINKED).is_ok() {
                 log::info!("linked {} to its files in another root module", self.id);
                 return Ok(staged);
             }
@@ -277,7 +277,7 @@ pub(super) fn copy_unchanged(
     h1: &PackageHash,
     to: &TempDir,
 ) -> Result<(), StoreError> {
-    disk::copy_tree(from, to.path())?;
+    disk::copy_tree(from, to.path(), CopyOptions::RESOLVED)?;
     if h1_of_directory(to.path())? != *h1 {
         let error = std::io::Error::other("it changed while it was copied");
         return Err(DiskError::on("copy", from)(error).into());

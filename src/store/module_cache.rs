@@ -127,7 +127,7 @@ impl ModuleCache {
         let Some(tree) = self.tree(key, identity) else {
             return Ok(false);
         };
-        let copied = disk::copy_whole_tree(&tree, dest);
+        let copied = disk::copy_tree_hashed(&tree, dest);
         if copied.as_ref().is_ok_and(|copied| *copied == record.content) {
             self.note_use(key, identity);
             return Ok(true);
@@ -176,7 +176,7 @@ impl ModuleCache {
         let record = ModuleCacheRecord {
             source: source.to_owned(),
             identity: identity.clone(),
-            content: disk::copy_whole_tree(tree, &content)?,
+            content: disk::copy_tree_hashed(tree, &content)?,
         };
         let _lock = self.lock(key)?;
         // The old record does not match the new tree, so a process that reads now uses neither.

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::disk::{self, Placement, RootedPath, TempDir};
+use crate::disk::{self, CopyOptions, Placement, RootedPath, TempDir};
 use crate::document::LockedModule;
 use crate::ops::ModuleInstallError;
 use crate::ops::blocking::on_blocking_pool;
@@ -52,9 +52,9 @@ pub(in crate::ops) async fn copy(
         let content = staged.path().join("package");
         disk::create_dir_all(&content)?;
         let way = if from.parent() == target.parent() {
-            disk::share_visible_tree(&from, &content)?
+            disk::copy_tree(&from, &content, CopyOptions::VISIBLE_SHARED)?
         } else {
-            disk::copy_whole_tree(&from, &content)?;
+            disk::copy_tree_hashed(&from, &content)?;
             Placement::Copy
         };
         log::debug!("placed `{}` by {way}", target.display());

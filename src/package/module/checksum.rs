@@ -8,7 +8,7 @@ use md5::Md5;
 use sha1::Sha1;
 use sha2::{Digest, Sha256, Sha512};
 
-use crate::disk::open_file;
+use crate::disk::{ReadBuffer, open_file};
 
 /// A digest of one of the four supported kinds.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -116,15 +116,9 @@ impl ModuleChecksum {
     }
 }
 
-fn hash<D: Digest>(mut file: impl Read) -> io::Result<String> {
+fn hash<D: Digest>(file: impl Read) -> io::Result<String> {
     let mut hash = D::new();
-    let mut buffer = vec![0; 64 << 10];
-    loop {
-        match file.read(&mut buffer)? {
-            0 => break,
-            count => hash.update(&buffer[..count]),
-        }
-    }
+    ReadBuffer::new(ReadBuffer::USUAL).hash(file, &mut hash)?;
     let digits = hash.finalize();
     let nibbles = digits.iter().flat_map(|byte| [byte >> 4, byte & 0xf]);
     Ok(nibbles.filter_map(|nibble| char::from_digit(nibble.into(), 16)).collect())

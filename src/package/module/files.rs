@@ -1,4 +1,4 @@
-//! The one walk over the files of a module package.
+//! Listing the files of a module package.
 //!
 //! The package may be untrusted, or any local directory. Attacks and answers:
 //! - *Files that git takes for a repository, whose settings and hooks run commands at the next `git
@@ -7,14 +7,15 @@
 //!   elsewhere. File systems may ignore case, some characters and the end of a name.
 //! - *A source such as `file:///`, which names the whole disk*: files and bytes are limited before
 //!   any content is read.
-//! - *Endlessly nested directories*: the walk keeps its own list instead of recursing.
 
-use std::fs::{self, FileType};
+use std::collections::BTreeSet;
+use std::fs::FileType;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use super::archive::ModuleLimits;
 use crate::address::{passes_git, plain_name};
+use crate::disk::{DiskError, WalkLimits, walk};
 use crate::failure::{Advice, ExitCode, Failure};
 
 /// Git's own files. They are not part of the module, and differ between equal clones.
@@ -56,12 +57,9 @@ pub(super) struct ModuleFile {
     pub(super) is_hidden: bool,
 }
 
-#[derive(Default)]
 pub(super) struct ModuleFiles {
     /// Everything except directories and git's own files. Links are not followed.
     pub(super) files: Vec<ModuleFile>,
-    entries: usize,
-    bytes: u64,
     /// A directory that git takes for a repository, or that contains one in `.git`.
     repository: Option<PathBuf>,
 }
@@ -91,50 +89,70 @@ pub fn are_within(dir: &Path, limits: ModuleLimits) -> bool {
 impl ModuleFiles {
     /// Walks the directory `root`.
     pub(super) fn below(root: &Path, limits: ModuleLimits) -> Result<Self, ModuleFilesError> {
-        let mut found = Self::default();
-        let mut directories = vec![(root.to_owned(), false)];
-        while let Some((directory, is_within_hidden)) = directories.pop() {
-            let unreadable = |source| ModuleFilesError::Read { path: directory.clone(), source };
-            let mut names = Vec::new();
-            for entry in fs::read_dir(&directory).map_err(unreadable)? {
-                let entry = entry.map_err(unreadable)?;
-                let (name, path) = (entry.file_name(), entry.path());
-                names.push(plain_name(&name.to_string_lossy()));
-                if name == OF_GIT {
-                    continue;
-                }
-                let metadata = entry.metadata().map_err(unreadable)?;
-                found.entries += 1;
-                let is_hidden = is_within_hidden || name.as_encoded_bytes().starts_with(b".");
-                if metadata.is_dir() {
-                    directories.push((path, is_hidden));
-                } else {
-                    found.bytes = found.bytes.saturating_add(metadata.len());
-                    found.files.push(ModuleFile { path, kind: metadata.file_type(), is_hidden });
-                }
-                if found.entries > limits.entries || found.bytes > limits.bytes {
-                    let path = root.to_owned();
-                    return Err(ModuleFilesError::TooLarge { path, limits });
-                }
+        let too_large = || ModuleFilesError::TooLarge { path: root.to_owned(), limits };
+        let failed = |error: DiskError| {
+            if error.is_over_limit() {
+                return too_large();
             }
-            if is_repository(&names) {
-                found.repository = Some(directory);
+            ModuleFilesError::Read { path: error.path, source: error.source }
+        };
+        let (mut files, mut bytes, mut signs) = (Vec::new(), 0_u64, RepositorySigns::default());
+        let mut entries =
+            walk(root, WalkLimits { entries: limits.entries, ..WalkLimits::default() });
+        while let Some(entry) = entries.next().transpose().map_err(failed)? {
+            let dir = entry.path().parent().unwrap_or(root);
+            signs.add(dir, &plain_name(&entry.file_name().to_string_lossy()));
+            if entry.file_name() == OF_GIT {
+                entries.exclude(&entry);
+            } else if !entry.file_type().is_dir() {
+                let metadata = entry.path().symlink_metadata();
+                let metadata = metadata.map_err(DiskError::on("read", dir)).map_err(failed)?;
+                bytes = bytes.saturating_add(metadata.len());
+                if bytes > limits.bytes {
+                    return Err(too_large());
+                }
+                let is_hidden =
+                    entry.relative_path().iter().any(|it| it.as_encoded_bytes().starts_with(b"."));
+                files.push(ModuleFile {
+                    path: entry.into_path(),
+                    kind: metadata.file_type(),
+                    is_hidden,
+                });
             }
         }
-        Ok(found)
+        Ok(Self { files, repository: signs.repository() })
     }
 }
 
-/// Whether git may take a directory with these names for a repository, or for the parent directory
-/// of one.
-fn is_repository(names: &[String]) -> bool {
-    let has = |name: &str| names.iter().any(|it| it == name);
-    let is_bare = has("head") && (has("refs") || has("commondir"));
-    is_bare || names.iter().any(|name| passes_git(name))
+/// The directories that have one of the names by which git recognises a repository.
+#[derive(Default)]
+struct RepositorySigns {
+    git: BTreeSet<PathBuf>,
+    head: BTreeSet<PathBuf>,
+    refs: BTreeSet<PathBuf>,
+}
+
+impl RepositorySigns {
+    fn add(&mut self, dir: &Path, name: &str) {
+        let dirs = match name {
+            "head" => &mut self.head,
+            "refs" | "commondir" => &mut self.refs,
+            name if passes_git(name) => &mut self.git,
+            _ => return,
+        };
+        dirs.insert(dir.to_owned());
+    }
+
+    /// A directory that git may take for a repository, or for the parent directory of one.
+    fn repository(&self) -> Option<PathBuf> {
+        self.head.intersection(&self.refs).chain(&self.git).next().cloned()
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     fn package(files: &[&str]) -> tempfile::TempDir {

@@ -8,8 +8,8 @@
 //!   itself, and entries and bytes are limited.
 //! - *Names that would not come back from the archive* (not UTF-8, backslashes, line feeds): refused.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, File};
+use std::collections::BTreeMap;
+use std::fs::File;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
@@ -113,8 +113,8 @@ struct Search {
     /// By name in the archive, separated by `/`.
     files: BTreeMap<String, PathBuf>,
     left_out: Vec<String>,
-    /// The directories from the top to the current one, with links resolved.
-    entered: BTreeSet<PathBuf>,
+    /// The directories below the top down to the current one, with links resolved.
+    entered: Vec<PathBuf>,
 }
 
 impl Search {
@@ -126,29 +126,29 @@ impl Search {
             entries: 0,
             files: BTreeMap::new(),
             left_out: Vec::new(),
-            entered: BTreeSet::new(),
+            entered: Vec::new(),
         })
     }
 
+    /// Collects the files below `dir`, which is the top or the link with the name `above`.
     fn take(&mut self, dir: &Path, above: &str) -> Result<(), ModulePackError> {
-        let real = resolved(dir)?;
-        if !self.entered.insert(real.clone()) {
-            self.left_out.push(above.trim_end_matches('/').to_owned());
-            return Ok(());
-        }
-        let unreadable = || DiskError::on("read the directory", dir);
-        for entry in fs::read_dir(dir).map_err(unreadable())? {
-            let entry = entry.map_err(unreadable())?;
-            let name = archivable(&entry.file_name().to_string_lossy(), &entry.path())?;
-            if !passes_git(&name) {
-                self.take_entry(&entry.path(), &format!("{above}{name}"))?;
+        let outer = self.entered.len();
+        let mut entries = disk::walk(dir, disk::WalkLimits::default());
+        while let Some(entry) = entries.next().transpose()? {
+            self.entered.truncate(outer + entry.depth() - 1);
+            let own = archivable(&entry.file_name().to_string_lossy(), entry.path())?;
+            let name = format!("{above}{}", disk::with_slashes(entry.relative_path()));
+            if passes_git(&own) || !self.take_entry(entry.path(), &name)? {
+                entries.exclude(&entry);
+            } else if entry.file_type().is_symlink() {
+                self.take(entry.path(), &format!("{name}/"))?;
             }
         }
-        self.entered.remove(&real);
         Ok(())
     }
 
-    fn take_entry(&mut self, path: &Path, name: &str) -> Result<(), ModulePackError> {
+    /// Returns whether `path` leads to a directory that has to be entered.
+    fn take_entry(&mut self, path: &Path, name: &str) -> Result<bool, ModulePackError> {
         let found = path.symlink_metadata().map_err(DiskError::on("read", path))?;
         self.entries += disk::lookups(&found);
         if self.entries > self.limits.entries {
@@ -157,22 +157,26 @@ impl Search {
         let is_inside = |real: &PathBuf| real.starts_with(&self.top) && !self.is_bookkeeping(real);
         if found.is_symlink() && !path.canonicalize().is_ok_and(|real| is_inside(&real)) {
             self.left_out.push(name.to_owned());
-            return Ok(());
+            return Ok(false);
         }
         let metadata = path.metadata().map_err(DiskError::on("read", path))?;
         if metadata.is_dir() {
-            return self.take(path, &format!("{name}/"));
+            let real = resolved(path)?;
+            if real != self.top && !self.entered.contains(&real) {
+                self.entered.push(real);
+                return Ok(true);
+            }
         }
         if !metadata.is_file() {
             self.left_out.push(name.to_owned());
-            return Ok(());
+            return Ok(false);
         }
         self.bytes = self.bytes.saturating_add(metadata.len());
         if self.bytes > self.limits.bytes {
             return Err(ModulePackError::TooLarge(self.limits.bytes));
         }
         self.files.insert(name.to_owned(), path.to_owned());
-        Ok(())
+        Ok(false)
     }
 
     /// Whether a file belongs to git. Such files are left out, since they differ between equal
@@ -213,6 +217,7 @@ fn is_executable(_: &File) -> bool {
 mod tests {
     use super::*;
     use crate::package::{ModuleFormat, unpack_module};
+    use std::fs;
     use std::os::unix::fs::{PermissionsExt, symlink};
 
     fn packed(dir: &Path) -> (tempfile::NamedTempFile, Vec<String>) {

@@ -23,7 +23,7 @@ use super::prompt::Terminal;
 use super::remote::{BEYOND_FENCE, Credentials, Remote};
 use super::user_settings::{UserSettings, quoted, secrets_in_address};
 use super::words::Words;
-use crate::disk::{self, DiskError, RootedPath, TempDir, on_blocking_pool};
+use crate::disk::{self, DiskError, RootedPath, TempDir, WalkLimits, on_blocking_pool, walk};
 use crate::failure::ExitCode;
 use crate::http::Client;
 use crate::process::ProcessTree;
@@ -609,13 +609,9 @@ impl Heard {
 
 /// The total size of all readable files below a directory, plus `extra` for each entry.
 fn size_below(dir: &Path, extra: u64) -> u64 {
-    let entries = fs::read_dir(dir).into_iter().flatten().flatten();
-    let sizes = entries.map(|entry| match entry.metadata() {
-        Ok(found) if found.is_dir() => extra + size_below(&entry.path(), extra),
-        Ok(found) => extra + found.len(),
-        Err(_) => 0,
-    });
-    sizes.sum()
+    let entries = walk(dir, WalkLimits::default()).flatten();
+    let found = entries.filter_map(|entry| entry.metadata().ok());
+    found.map(|it| if it.is_dir() { extra } else { extra + it.len() }).sum()
 }
 
 async fn feed(stdin: Option<ChildStdin>, text: Option<Vec<u8>>) -> Result<(), ModuleFetchError> {

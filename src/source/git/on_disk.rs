@@ -54,7 +54,7 @@ pub(super) fn make_view(source: &GitSource, view: &RootedPath) -> Result<bool, M
         disk::create_dir_all(&view.join("lfs"))?;
         disk::link_dir(&repository.join(LARGE_FILES), &view.join(LARGE_FILES))?;
     }
-    copy_names(&repository.join("refs"), &view.join("refs"), 0)?;
+    copy_names(&repository.join("refs"), &view.join("refs"))?;
     for (list, file) in
         LISTS.map(|it| (it, repository.join(it))).into_iter().chain([("HEAD", head)])
     {
@@ -71,14 +71,17 @@ pub(super) fn make_view(source: &GitSource, view: &RootedPath) -> Result<bool, M
 
 /// Copies branches and tags, each of which is a file with a commit. Links are not followed, since
 /// they could point to any file.
-fn copy_names(from: &Path, to: &RootedPath, depth: usize) -> Result<(), DiskError> {
+fn copy_names(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
     disk::create_dir_all(to)?;
-    for name in disk::file_names(from)? {
-        let (file, copy) = (from.join(&name), to.join(&name));
-        if is_dir(&file) && depth < DEEPEST_NAME {
-            copy_names(&file, &copy, depth + 1)?;
-        } else if is_file(&file) {
-            disk::write_atomically(&copy, &disk::read_capped(&file, LONGEST_NAME)?)?;
+    let mut entries = disk::walk(from, disk::WalkLimits::default());
+    while let Some(entry) = entries.next().transpose()? {
+        let (kind, copy) = (entry.file_type(), to.join(entry.relative_path()));
+        if entry.file_name().to_str().is_none() || (kind.is_dir() && entry.depth() > DEEPEST_NAME) {
+            entries.exclude(&entry);
+        } else if kind.is_dir() {
+            disk::create_dir_all(&copy)?;
+        } else if kind.is_file() {
+            disk::write_atomically(&copy, &disk::read_capped(entry.path(), LONGEST_NAME)?)?;
         }
     }
     Ok(())

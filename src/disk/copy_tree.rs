@@ -1,0 +1,304 @@
+//! Copying a directory with everything in it.
+
+use std::fmt;
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use walkdir::DirEntry;
+
+use crate::disk::copy::copy_file;
+use crate::disk::rooted_path::LinkOnTheWay;
+use crate::disk::stamp::not_regular;
+use crate::disk::system::{self, DirPair};
+use crate::disk::tree::TreeHasher;
+use crate::disk::walk::metadata;
+use crate::disk::{DiskError, TreeContent, WalkLimits, walk};
+
+/// How files were placed, from the cheapest and most independent method to the most expensive one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Placement {
+    /// The files share blocks until one of them is written to.
+    Reflink,
+    /// The files are two names of the same file.
+    HardLink,
+    /// The files are independent.
+    Copy,
+}
+
+impl fmt::Display for Placement {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Reflink => "reflink",
+            Self::HardLink => "hard link",
+            Self::Copy => "copy",
+        })
+    }
+}
+
+/// How [`copy_tree()`] treats files, links and hidden names. Files always keep their modes, as far as
+/// the umask allows.
+#[derive(Debug, Clone, Copy)]
+pub struct CopyOptions {
+    /// The methods to try for files, in this order. One that fails is not tried for later files.
+    methods: &'static [Placement],
+    symlinks: Symlinks,
+    /// Whether names that start with a dot are left out.
+    skip_hidden: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Symlinks {
+    Refuse,
+    /// Links stay links, and directories keep their modes.
+    Preserve,
+    /// A link to a file in the tree becomes a copy of that file.
+    Resolve,
+}
+
+impl CopyOptions {
+    /// Independent files, which share blocks if the file system supports it. Refuses symlinks.
+    pub const REFLINKED: Self = Self::new(&[Placement::Reflink, Placement::Copy], Symlinks::Refuse);
+
+    /// Hard links, for files of one owner that change together. Refuses symlinks.
+    pub const HARD_LINKED: Self = Self::new(&[Placement::HardLink], Symlinks::Refuse);
+
+    /// Plain copies. A symlink to a file becomes a file with the same content. It must not lead out
+    /// of the tree, because it could lead to a secret (promise 5).
+    pub const RESOLVED: Self = Self::new(&[Placement::Copy], Symlinks::Resolve);
+
+    /// A module's directory as the tools copy it for a second use (facts/modules 3.3): with
+    /// symlinks, and without names that start with a dot. Uses the cheapest method that works.
+    pub const VISIBLE_SHARED: Self = Self {
+        methods: &[Placement::Reflink, Placement::HardLink, Placement::Copy],
+        symlinks: Symlinks::Preserve,
+        skip_hidden: true,
+    };
+
+    const fn new(methods: &'static [Placement], symlinks: Symlinks) -> Self {
+        Self { methods, symlinks, skip_hidden: false }
+    }
+}
+
+/// Copies everything below `from` to the empty directory `to`. Returns the most expensive method
+/// that was needed. Refuses pipes and devices.
+pub fn copy_tree(from: &Path, to: &Path, options: CopyOptions) -> Result<Placement, DiskError> {
+    let from = match options.symlinks {
+        Symlinks::Resolve => fs::canonicalize(from).map_err(DiskError::on("access", from))?,
+        Symlinks::Refuse | Symlinks::Preserve => from.to_owned(),
+    };
+    Copier { from: &from, options, hasher: None, open: None }.run(to)
+}
+
+/// Like [`copy_tree()`] with plain copies and preserved symlinks, but returns the digest and size of
+/// what was read.
+pub fn copy_tree_hashed(from: &Path, to: &Path) -> Result<TreeContent, DiskError> {
+    let options = CopyOptions::new(&[Placement::Copy], Symlinks::Preserve);
+    let mut hasher = TreeHasher::new();
+    Copier { from, options, hasher: Some(&mut hasher), open: None }.run(to)?;
+    Ok(hasher.finish())
+}
+
+struct Copier<'a> {
+    from: &'a Path,
+    /// Methods are removed when they fail.
+    options: CopyOptions,
+    hasher: Option<&'a mut TreeHasher>,
+    /// The source directory of the latest hard link, and its handles.
+    open: Option<(PathBuf, DirPair)>,
+}
+
+impl Copier<'_> {
+    fn run(mut self, to: &Path) -> Result<Placement, DiskError> {
+        let limits = if self.hasher.is_some() { TreeHasher::LIMITS } else { WalkLimits::default() };
+        let mut entries = walk(self.from, limits);
+        while let Some(entry) = entries.next().transpose()? {
+            if self.options.skip_hidden && entry.file_name().as_encoded_bytes().starts_with(b".") {
+                entries.exclude(&entry);
+            } else {
+                self.entry(&entry, &to.join(entry.relative_path()))?;
+            }
+        }
+        Ok(self.options.methods.first().copied().unwrap_or(Placement::Copy))
+    }
+
+    fn entry(&mut self, entry: &DirEntry, to: &Path) -> Result<(), DiskError> {
+        let (from, kind) = (entry.path(), entry.file_type());
+        if let Some(hasher) = &mut self.hasher {
+            hasher.add(entry, Some(to))?;
+            if kind.is_file() {
+                return Ok(());
+            }
+        }
+        if kind.is_file() {
+            return self.file(from, to);
+        }
+        if kind.is_dir() {
+            let created = match self.options.symlinks {
+                Symlinks::Preserve => system::create_dir_like(&metadata(entry)?, to),
+                Symlinks::Refuse | Symlinks::Resolve => fs::create_dir(to),
+            };
+            return created.map_err(DiskError::on("create the directory", to));
+        }
+        let refused = DiskError::on("copy", from);
+        match self.options.symlinks {
+            Symlinks::Preserve if kind.is_symlink() => copy_link(from, to),
+            Symlinks::Preserve => Err(refused(special_file())),
+            Symlinks::Resolve => self.file(&file_inside(self.from, from).map_err(refused)?, to),
+            Symlinks::Refuse => Err(refused(not_regular())),
+        }
+    }
+
+    fn file(&mut self, from: &Path, to: &Path) -> Result<(), DiskError> {
+        while let [method, rest @ ..] = self.options.methods {
+            let is_done = match method {
+                Placement::Reflink => {
+                    system::reflink(from, to).map_err(DiskError::on("copy to", to))?
+                }
+                Placement::HardLink => match self.hard_link(from, to) {
+                    Err(error) if rest.is_empty() => {
+                        return Err(DiskError::on("create a hard link at", to)(error));
+                    }
+                    // Whatever the reason (another file system, too many links), copying works.
+                    linked => linked.is_ok(),
+                },
+                Placement::Copy => break,
+            };
+            if is_done {
+                return Ok(());
+            }
+            self.options.methods = rest;
+        }
+        copy_file(from, to)
+    }
+
+    fn hard_link(&mut self, from: &Path, to: &Path) -> io::Result<()> {
+        if let (Some(dir), Some(to), Some(name)) = (from.parent(), to.parent(), from.file_name()) {
+            if self.open.as_ref().is_none_or(|(open, _)| open != dir) {
+                self.open = DirPair::open(dir, to).ok().map(|pair| (dir.to_owned(), pair));
+            }
+            if self.open.as_ref().is_some_and(|(_, pair)| pair.link(name).is_ok()) {
+                return Ok(());
+            }
+        }
+        fs::hard_link(from, to)
+    }
+}
+
+fn copy_link(from: &Path, to: &Path) -> Result<(), DiskError> {
+    let target = fs::read_link(from).map_err(DiskError::on("read the link", from))?;
+    system::link_to(&target, from, to).map_err(DiskError::on("create a link at", to))
+}
+
+/// The regular file below the canonical directory `top` that `link` leads to.
+fn file_inside(top: &Path, link: &Path) -> io::Result<PathBuf> {
+    let real = fs::canonicalize(link)?;
+    if !real.starts_with(top) {
+        return Err(io::Error::other(LinkOnTheWay));
+    }
+    if real.is_file() { Ok(real) } else { Err(not_regular()) }
+}
+
+pub(super) fn special_file() -> io::Error {
+    io::Error::other("it is not a file, directory or link")
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
+
+    use super::*;
+
+    #[test]
+    fn every_method_copies_the_whole_tree_with_modes_and_refuses_links() {
+        let from = tempfile::tempdir().unwrap();
+        let from = from.path();
+        fs::create_dir_all(from.join("d/empty")).unwrap();
+        fs::write(from.join("d/file"), "bytes").unwrap();
+        fs::set_permissions(from.join("d/file"), fs::Permissions::from_mode(0o755)).unwrap();
+        let plain = CopyOptions::new(&[Placement::Copy], Symlinks::Refuse);
+        for options in [CopyOptions::REFLINKED, CopyOptions::HARD_LINKED, plain] {
+            let [to, again] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+            let (to, again) = (to.path(), again.path());
+            assert!(options.methods.contains(&copy_tree(from, to, options).unwrap()));
+            assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes", "{options:?}");
+            assert_eq!(to.join("d/file").metadata().unwrap().mode() & 0o777, 0o755);
+            assert!(to.join("d/empty").is_dir());
+            symlink("d/file", to.join("link")).unwrap();
+            assert!(copy_tree(to, again, options).is_err());
+        }
+    }
+
+    #[test]
+    fn trees_are_copied_with_what_links_to_files_mean() {
+        let root = tempfile::tempdir().unwrap();
+        let (from, to) = (root.path().join("from"), root.path().join("to"));
+        fs::create_dir_all(from.join("d")).unwrap();
+        fs::write(from.join("d/file"), "bytes").unwrap();
+        symlink("d/file", from.join("link")).unwrap();
+        fs::create_dir(&to).unwrap();
+        copy_tree(&from, &to, CopyOptions::RESOLVED).unwrap();
+        assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes");
+        assert!(!to.join("link").is_symlink() && to.join("link").is_file());
+        for target in ["d", "../to/d/file"] {
+            fs::remove_file(from.join("link")).unwrap();
+            symlink(target, from.join("link")).unwrap();
+            let again = tempfile::tempdir().unwrap();
+            assert!(copy_tree(&from, again.path(), CopyOptions::RESOLVED).is_err(), "{target}");
+        }
+    }
+
+    #[test]
+    fn copies_are_files_of_their_own_with_the_same_modes() {
+        let root = tempfile::tempdir().unwrap();
+        let (from, to) = (root.path().join("from"), root.path().join("to"));
+        fs::create_dir_all(from.join("d")).unwrap();
+        fs::write(from.join("d/file"), "bytes").unwrap();
+        fs::set_permissions(from.join("d/file"), fs::Permissions::from_mode(0o755)).unwrap();
+        fs::create_dir(&to).unwrap();
+        copy_tree(&from, &to, CopyOptions::RESOLVED).unwrap();
+        let copy = to.join("d/file").metadata().unwrap();
+        assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes");
+        assert_eq!((copy.nlink(), copy.mode() & 0o777), (1, 0o755));
+    }
+
+    #[test]
+    fn names_with_a_dot_are_left_out_and_links_stay_links() {
+        let root = tempfile::tempdir().unwrap();
+        let (from, to) = (root.path().join("from"), root.path().join("to"));
+        fs::create_dir_all(from.join(".git")).unwrap();
+        fs::create_dir_all(from.join("d")).unwrap();
+        fs::create_dir(&to).unwrap();
+        fs::write(from.join(".gitignore"), "").unwrap();
+        fs::write(from.join("d/x.sh"), "x").unwrap();
+        fs::set_permissions(from.join("d/x.sh"), fs::Permissions::from_mode(0o755)).unwrap();
+        fs::set_permissions(from.join("d"), fs::Permissions::from_mode(0o700)).unwrap();
+        symlink("d/x.sh", from.join("l")).unwrap();
+        symlink("/nowhere", from.join("broken")).unwrap();
+        copy_tree(&from, &to, CopyOptions::VISIBLE_SHARED).unwrap();
+        let shared = root.path().join("shared");
+        fs::create_dir(&shared).unwrap();
+        copy_tree(&from, &shared, CopyOptions::VISIBLE_SHARED).unwrap();
+        for to in [to, shared] {
+            let mut names: Vec<String> = crate::disk::file_names(&to).unwrap();
+            names.sort();
+            assert_eq!(names, ["broken", "d", "l"]);
+            assert_eq!(fs::read_link(to.join("l")).unwrap(), Path::new("d/x.sh"));
+            let mode = |path: &str| to.join(path).metadata().unwrap().permissions().mode() & 0o777;
+            assert_eq!((mode("d"), mode("d/x.sh")), (0o700, 0o755));
+        }
+    }
+
+    #[test]
+    fn edit_of_a_placed_tree_does_not_reach_its_origin() {
+        let root = tempfile::tempdir().unwrap();
+        let [from, to] = ["from", "to"].map(|name| root.path().join(name));
+        for dir in [&from, &to] {
+            fs::create_dir(dir).unwrap();
+        }
+        fs::write(from.join("file"), "good").unwrap();
+        copy_tree(&from, &to, CopyOptions::REFLINKED).unwrap();
+        fs::write(to.join("file"), "evil").unwrap();
+        assert_eq!(fs::read(from.join("file")).unwrap(), b"good");
+    }
+}
