@@ -4,15 +4,15 @@
 
 use std::collections::BTreeSet;
 use std::io;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::process::{Child, Command};
 
 /// The groups of all running processes; `None` once the program ends.
 static RUNNING: Mutex<Option<BTreeSet<u32>>> = Mutex::new(Some(BTreeSet::new()));
 
 fn running() -> MutexGuard<'static, Option<BTreeSet<u32>>> {
-    RUNNING.lock().unwrap_or_else(PoisonError::into_inner)
+    RUNNING.lock()
 }
 
 /// Kills all processes and their helpers, and starts no others. For the end of the program, when threads

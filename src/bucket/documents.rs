@@ -2,7 +2,9 @@
 //! notes where a new pack would save the next run requests.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::bucket::pack::{Pack, Tag, tag_of};
 
@@ -85,6 +87,6 @@ impl Documents {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }

@@ -9,12 +9,13 @@
 
 use std::collections::HashMap;
 use std::io::{self, Read, Write};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use flate2::Compression;
 use flate2::read::ZlibDecoder;
 use flate2::write::ZlibEncoder;
 use md5::{Digest, Md5};
+use parking_lot::Mutex;
 
 /// The MD5 of a document.
 pub(super) type Tag = [u8; 16];
@@ -69,7 +70,7 @@ impl Pack {
 
     pub(super) fn get(&self, tag: &Tag) -> Option<Vec<u8>> {
         let (start, end) = *self.places.get(tag)?;
-        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.last.lock();
         let block = match &*last {
             Some((at, block)) if *at == start => Arc::clone(block),
             Some(_) | None => {

@@ -10,11 +10,12 @@ use std::collections::{BTreeMap, HashSet};
 use std::fmt;
 use std::fs::File;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use object_store::path::Path as Key;
 use object_store::{GetOptions, ObjectMeta, ObjectStore, ObjectStoreExt, PutOptions, PutPayload};
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::bucket::content::{Lifetime, attributes};
 use crate::bucket::documents::Documents;
@@ -104,7 +105,7 @@ impl Bucket {
     }
 
     fn listing(&self) -> MutexGuard<'_, Listing> {
-        self.listing.lock().unwrap_or_else(PoisonError::into_inner)
+        self.listing.lock()
     }
 
     fn fault<'a>(

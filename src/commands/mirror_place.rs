@@ -3,7 +3,9 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
+
+use parking_lot::Mutex;
 
 use crate::address::{OciNameError, Tool};
 use crate::auth::OciLogins;
@@ -97,7 +99,7 @@ impl RemoteTrees {
         name: &str,
         open: impl FnOnce(&RootedPath) -> Result<Arc<dyn FileTree>, DiskError>,
     ) -> Result<Arc<dyn FileTree>, CommandError> {
-        let mut trees = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut trees = self.open.lock();
         if let Some(tree) = trees.get(name) {
             return Ok(Arc::clone(tree));
         }

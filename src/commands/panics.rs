@@ -2,7 +2,8 @@
 
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, set_hook};
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 use crate::commands::error::CommandError;
 
@@ -13,7 +14,7 @@ static FIRST: Mutex<Option<String>> = Mutex::new(None);
 pub(super) fn caught<T>(work: impl FnOnce() -> Result<T, CommandError>) -> Result<T, CommandError> {
     set_hook(Box::new(note));
     let result = catch_unwind(AssertUnwindSafe(work));
-    let first = FIRST.lock().unwrap_or_else(PoisonError::into_inner).take();
+    let first = FIRST.lock().take();
     match (first, result) {
         (None, Ok(result)) => result,
         (Some(panic), _) => Err(CommandError::Panic { panic }),
@@ -25,7 +26,7 @@ fn note(panic: &PanicHookInfo<'_>) {
     let place = panic.location().map(ToString::to_string);
     let shown = format!("{}: {}", place.unwrap_or_default(), text(panic.payload()));
     log::info!("panic at {shown}");
-    let mut first = FIRST.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut first = FIRST.lock();
     first.get_or_insert(shown);
 }
 

@@ -22,8 +22,8 @@
 
 use std::collections::BTreeSet;
 use std::str::FromStr;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use url::Url;
 
 use crate::address::unescape;
@@ -230,11 +230,11 @@ impl AccessRules {
 }
 
 fn add(places: &Mutex<BTreeSet<String>>, url: &Url) {
-    places.lock().unwrap_or_else(PoisonError::into_inner).extend(server(url));
+    places.lock().extend(server(url));
 }
 
 fn has(places: &Mutex<BTreeSet<String>>, url: &Url) -> bool {
-    let places = places.lock().unwrap_or_else(PoisonError::into_inner);
+    let places = places.lock();
     server(url).is_some_and(|it| places.contains(&it))
 }
 

@@ -7,9 +7,10 @@
 //! that number. This way, a host with a fixed rate limit is not overloaded again and again.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep_until};
 use url::Url;
@@ -24,7 +25,7 @@ impl HostBudgets {
     pub(super) fn of(&self, url: &Url) -> Arc<HostBudget> {
         let port = url.port_or_known_default().unwrap_or_default();
         let host = format!("{}:{port}", url.host_str().unwrap_or_default());
-        let mut hosts = self.hosts.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut hosts = self.hosts.lock();
         Arc::clone(hosts.entry(host).or_default())
     }
 }
@@ -115,7 +116,7 @@ impl HostBudget {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

@@ -4,8 +4,9 @@ use std::collections::HashMap;
 use std::convert::Infallible;
 use std::future::Future;
 use std::hash::Hash;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::OnceCell;
 
 /// How many answers are kept. A mirror can have any number of packages, and each is asked about for
@@ -45,7 +46,7 @@ impl<K: Eq + Hash, V> Memo<K, V> {
     }
 
     fn cells(&self) -> MutexGuard<'_, HashMap<K, Cell<V>>> {
-        self.cells.lock().unwrap_or_else(PoisonError::into_inner)
+        self.cells.lock()
     }
 
     /// Forgets all answers.
@@ -90,7 +91,7 @@ mod tests {
         let memo = Memo::default();
         for key in 0..=3 * MOST {
             assert_eq!(*memo.answer(key, || async { key }).await, key);
-            assert!(memo.cells.lock().unwrap().len() <= MOST);
+            assert!(memo.cells.lock().len() <= MOST);
         }
         assert_eq!(*memo.answer(3 * MOST, || async { 0 }).await, 3 * MOST);
     }

@@ -2,8 +2,9 @@
 //! certificate.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use rustls::ClientConfig;
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
@@ -20,7 +21,7 @@ pub(super) struct LazyCertificates(Mutex<Option<Certificates>>);
 
 impl LazyCertificates {
     pub(super) fn get(&self, options: &ClientOptions) -> Result<Certificates, HttpError> {
-        let mut loaded = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut loaded = self.0.lock();
         if let Some(loaded) = &*loaded {
             return Ok(loaded.clone());
         }

@@ -13,12 +13,13 @@
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::sleep;
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use crate::disk::TempDir;
 
@@ -93,7 +94,7 @@ impl ArrivedContents {
     /// Moves the files to `dest`, an empty or missing directory. Returns `None` if that is not possible,
     /// so that the archive has to be unpacked.
     pub(super) fn move_to(&self, dest: &Path) -> Result<Option<&PackageContents>, ArchiveError> {
-        let files = self.files.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let files = self.files.lock().take();
         let Some(files) = files else { return Ok(None) };
         let failed = |source| ArchiveError::Write { path: dest.to_owned(), source };
         fs::create_dir_all(dest).map_err(failed)?;

@@ -1,8 +1,10 @@
 //! A SHA256SUMS document with its verified signature, shared by all packages of a version.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::SystemTime;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::address::{Hostname, Tool};
 use crate::document::{SigningKey, Verdict};
@@ -78,7 +80,7 @@ impl Revocations {
     }
 
     fn known(&self) -> MutexGuard<'_, BTreeSet<String>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

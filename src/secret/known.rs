@@ -4,8 +4,8 @@
 //! The data stays as it is. These secrets are masked when a text is printed or recorded.
 
 use std::collections::BTreeSet;
-use std::sync::{PoisonError, RwLock};
 
+use parking_lot::RwLock;
 use url::Url;
 use url::form_urlencoded::byte_serialize;
 
@@ -33,7 +33,7 @@ pub fn hide_tokens_in_path(url: &Url) {
 
 /// Masks the known secrets in a text.
 pub fn without_known_secrets(text: &str) -> String {
-    let known = KNOWN.read().unwrap_or_else(PoisonError::into_inner);
+    let known = KNOWN.read();
     masked_at(text, known.iter().flat_map(|secret| Secret::new(secret).places_in(text)).collect())
 }
 
@@ -48,7 +48,7 @@ pub fn excerpt(text: &str, length: usize) -> String {
 }
 
 fn hide(secrets: impl IntoIterator<Item = String>) {
-    KNOWN.write().unwrap_or_else(PoisonError::into_inner).extend(secrets);
+    KNOWN.write().extend(secrets);
 }
 
 /// The segments that follow the usual end of a service's path, and long ones that are not names.

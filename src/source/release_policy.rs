@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::str::FromStr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use jiff::Timestamp;
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::address::{Hostname, ProviderAddr};
 use crate::document::{AgeLimit, RefusedRelease, ReleaseRules};
@@ -49,7 +49,7 @@ impl ReleasePolicy {
         released: Option<Timestamp>,
     ) -> Option<Box<RefusedRelease>> {
         let Some(released) = released else {
-            let mut undated = self.undated.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut undated = self.undated.lock();
             undated.insert(host.clone());
             return None;
         };
@@ -77,7 +77,7 @@ impl ReleasePolicy {
 
     /// Notes the hashes that a lock file has for a version.
     pub fn note_locked(&self, addr: &ProviderAddr, version: &Version, hashes: &[PackageHash]) {
-        let mut locked = self.locked.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut locked = self.locked.lock();
         for hash in hashes {
             locked.entry((addr.clone(), version.clone())).or_default().insert(hash.clone());
         }
@@ -101,7 +101,7 @@ impl ReleasePolicy {
         let id = &meta.id;
         let release = (id.addr.clone(), id.version.clone());
         let unless_locked = || {
-            let locked = self.locked.lock().unwrap_or_else(PoisonError::into_inner);
+            let locked = self.locked.lock();
             let locked = locked.get(&release)?;
             let is_locked = if locked.iter().any(|hash| hash.scheme() == HashScheme::Zh) {
                 locked.contains(&PackageHash::zh(meta.announced()?))
@@ -116,7 +116,7 @@ impl ReleasePolicy {
     }
 
     fn passed(&self) -> MutexGuard<'_, BTreeMap<(ProviderAddr, Version), AgeLimit>> {
-        self.passed.lock().unwrap_or_else(PoisonError::into_inner)
+        self.passed.lock()
     }
 
     /// Notes which of the versions that a registry has are denied, so that a mirror remembers it.
@@ -125,7 +125,7 @@ impl ReleasePolicy {
     }
 
     fn note(&self, refused: &RefusedRelease) {
-        let mut all = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.refused.lock();
         all.insert(refused.clone());
     }
 
@@ -138,12 +138,12 @@ impl ReleasePolicy {
 
     /// The releases that were denied or too new so far.
     pub fn refused(&self) -> BTreeSet<RefusedRelease> {
-        self.refused.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.refused.lock().clone()
     }
 
     /// Says for which hosts the age of releases was not checked.
     pub fn notice(&self) -> Option<String> {
-        let undated = self.undated.lock().unwrap_or_else(PoisonError::into_inner);
+        let undated = self.undated.lock();
         let hosts: Vec<String> = undated.iter().map(|host| format!("`{host}`")).collect();
         (!hosts.is_empty()).then(|| {
             format!(

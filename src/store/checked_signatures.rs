@@ -3,8 +3,10 @@
 
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::SystemTime;
+
+use parking_lot::Mutex;
 
 use crate::document::{Release, SigningKey};
 use crate::hash::Sha256Digest;
@@ -38,7 +40,7 @@ impl CheckedSignatures {
 }
 
 fn once<T: Clone>(known: &Known<T>, key: Sha256Digest, check: impl FnOnce() -> T) -> T {
-    let known = || known.lock().unwrap_or_else(PoisonError::into_inner);
+    let known = || known.lock();
     if let Some(checked) = known().get(&key) {
         return checked.clone();
     }
@@ -57,7 +59,7 @@ fn digest(documents: &[&[u8]], keys: &[SigningKey]) -> Sha256Digest {
 
 impl fmt::Debug for CheckedSignatures {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let count = self.signatures.lock().unwrap_or_else(PoisonError::into_inner).len();
+        let count = self.signatures.lock().len();
         write!(f, "{count} checked signatures")
     }
 }

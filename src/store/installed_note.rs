@@ -8,8 +8,9 @@
 use std::collections::HashMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 
 use crate::disk::{self, DiskError, FileStamp, RootedPath};
@@ -86,7 +87,7 @@ impl InstalledNotes {
     }
 
     fn found(&self) -> MutexGuard<'_, HashMap<Sha256Digest, Found>> {
-        self.found.lock().unwrap_or_else(PoisonError::into_inner)
+        self.found.lock()
     }
 
     fn place(&self, key: Sha256Digest) -> RootedPath {

@@ -13,7 +13,9 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use crate::address::ProviderAddr;
 use crate::disk::{self, DiskError, FileLock, FileTree, LocalCopy, RootedPath, TempDir, TempFile};
@@ -424,7 +426,7 @@ impl MirrorStore {
         };
         file.dir().map_or(Ok(()), |dir| disk::create_dir_all(&dir))?;
         let lock = FileLock::try_exclusive(&file)?;
-        let mut sign = self.sign.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sign = self.sign.lock();
         if lock.is_some() && sign.is_none() {
             *sign = Some(TempFile::create_beside(&file)?);
         }

@@ -4,7 +4,9 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use crate::document::PackageId;
 use crate::hash::PackageHash;
@@ -17,11 +19,11 @@ pub struct Siblings(Arc<Mutex<BTreeMap<PackageId, (PackageHash, PathBuf)>>>);
 impl Siblings {
     /// The directory with these files, if another root module has them.
     pub(super) fn dir(&self, id: &PackageId, h1: &PackageHash) -> Option<PathBuf> {
-        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = self.0.lock();
         known.get(id).filter(|(hash, _)| hash == h1).map(|(_, dir)| dir.clone())
     }
 
     pub(super) fn add(&self, id: PackageId, h1: PackageHash, dir: PathBuf) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(id, (h1, dir));
+        self.0.lock().insert(id, (h1, dir));
     }
 }

@@ -21,7 +21,9 @@
 //! - a record added beside the right one, with another digest: the same.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
+
+use parking_lot::Mutex;
 
 use crate::address::{Platform, ProviderAddr, Tool};
 use crate::document::{
@@ -394,7 +396,7 @@ impl ProviderProofs {
     }
 
     fn parsed(&self, release: &Arc<Release>) -> Arc<Shasums> {
-        let mut parsed = self.parsed.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut parsed = self.parsed.lock();
         let new = || Arc::new(Shasums::parse(&release.shasums));
         Arc::clone(parsed.entry(Arc::as_ptr(release).addr()).or_insert_with(new))
     }

@@ -1,7 +1,8 @@
 //! Reads from the terminal in a way that can be interrupted, and turns its echo on again afterwards.
 
 use std::io;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::secret::Secret;
 
@@ -26,7 +27,7 @@ pub fn restore_terminal() {
 }
 
 fn restore() -> MutexGuard<'static, Option<Restore>> {
-    RESTORE.lock().unwrap_or_else(PoisonError::into_inner)
+    RESTORE.lock()
 }
 
 /// The terminal stops a program that reads from it in the background, even while that is about to end.

@@ -2,9 +2,10 @@
 
 use std::collections::HashSet;
 use std::io::{self, Write};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use indicatif::{MultiProgress, ProgressDrawTarget};
+use parking_lot::Mutex;
 
 use crate::failure::Failure;
 use crate::ops::{OpError, PackageOutcome};
@@ -135,26 +136,26 @@ impl Printer {
     }
 
     fn not_written(&self, error: io::Error) {
-        let mut unwritten = self.unwritten.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut unwritten = self.unwritten.lock();
         *unwritten = Some(error);
     }
 
     /// Remembers a finished package for the JSON document, in case the run is interrupted.
     pub(super) fn keep(&self, outcome: &PackageOutcome) {
         if self.options.json {
-            let mut finished = self.finished.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut finished = self.finished.lock();
             finished.push(JsonPackage::of(outcome));
         }
     }
 
     /// The packages finished so far, if the output is JSON.
     pub fn take_finished(&self) -> Vec<JsonPackage> {
-        std::mem::take(&mut *self.finished.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut *self.finished.lock())
     }
 
     /// The error that prevented a result from being written to stdout, if any.
     pub fn unwritten(&self) -> Option<io::Error> {
-        self.unwritten.lock().ok()?.take()
+        self.unwritten.lock().take()
     }
 
     /// Prints a line on stderr, unless `-q` is given.
@@ -190,7 +191,7 @@ impl Printer {
         if self.options.verbosity == Verbosity::Quiet {
             return;
         }
-        let mut warned = self.warned.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut warned = self.warned.lock();
         if !warned.insert(text.to_owned()) {
             return;
         }
@@ -267,7 +268,7 @@ impl Printer {
     }
 
     fn write(stream: &Mutex<dyn Write + Send>, text: &str) -> io::Result<()> {
-        let mut stream = stream.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut stream = stream.lock();
         stream.write_all(text.as_bytes())?;
         stream.flush()
     }
@@ -284,8 +285,7 @@ mod tests {
         let stdout: Arc<Mutex<dyn Write + Send>> = out.clone();
         let stderr: Arc<Mutex<dyn Write + Send>> = err.clone();
         act(&Printer::to(options, stdout, stderr));
-        let text =
-            |stream: &Mutex<Vec<u8>>| String::from_utf8(stream.lock().unwrap().clone()).unwrap();
+        let text = |stream: &Mutex<Vec<u8>>| String::from_utf8(stream.lock().clone()).unwrap();
         (text(&out), text(&err))
     }
 

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
+use parking_lot::Mutex;
 
 use crate::address::Tool;
 use crate::document::{PackageId, Verdict};
@@ -63,7 +63,7 @@ impl ProgressReporter {
 
     /// Prints a line for the first root module that it is about, and with `-v` for each.
     fn note_once(&self, key: String, text: &str) {
-        let mut told = self.told.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut told = self.told.lock();
         let is_new = told.insert(key);
         drop(told);
         if is_new || self.printer.verbosity() >= Verbosity::Verbose {
@@ -73,7 +73,7 @@ impl ProgressReporter {
 
     fn active(&self, id: &PackageId, act: impl FnOnce(&Bars, &ProgressBar)) {
         let Some(bars) = &self.bars else { return };
-        let bar = bars.active.lock().ok().and_then(|active| active.get(id).cloned());
+        let bar = bars.active.lock().get(id).cloned();
         if let Some(bar) = bar {
             act(bars, &bar);
         }
@@ -96,9 +96,7 @@ impl Reporter for ProgressReporter {
         let bar = bars.board.insert_before(&bars.total, bar);
         bar.set_prefix(short_name(id));
         bar.enable_steady_tick(TICK);
-        if let Ok(mut active) = bars.active.lock() {
-            active.insert(id.clone(), bar);
-        }
+        bars.active.lock().insert(id.clone(), bar);
     }
 
     fn sized(&self, id: &PackageId, bytes: u64) {
@@ -143,7 +141,7 @@ impl Reporter for ProgressReporter {
     fn finished(&self, outcome: &PackageOutcome) {
         self.printer.keep(outcome);
         if let Some(bars) = &self.bars {
-            let bar = bars.active.lock().ok().and_then(|mut active| active.remove(&outcome.id));
+            let bar = bars.active.lock().remove(&outcome.id);
             if let Some(bar) = bar {
                 bar.finish_and_clear();
                 bars.board.remove(&bar);

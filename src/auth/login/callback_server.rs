@@ -2,7 +2,7 @@
 //! succeeded or failed.
 
 use std::convert::Infallible;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use http_body_util::Full;
@@ -12,6 +12,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::task::JoinSet;
@@ -117,7 +118,7 @@ async fn serve(stream: TcpStream, state: Arc<CallbackState>) {
     let (closing, closed) = oneshot::channel();
     let closed = Mutex::new(Some(closed));
     let answer = |request: Request<Incoming>| {
-        let closed = closed.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let closed = closed.lock().take();
         let state = Arc::clone(&state);
         async move { Ok::<_, Infallible>(state.answer(&request, closed).await) }
     };
@@ -185,7 +186,7 @@ impl CallbackState {
         closed: Option<oneshot::Receiver<Infallible>>,
     ) -> Option<Page> {
         let sender = {
-            let mut arrivals = self.arrivals.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut arrivals = self.arrivals.lock();
             arrivals.take()
         };
         let (answer, page) = oneshot::channel();

@@ -1,8 +1,8 @@
 //! Downloads of packages: complete, interrupted, resumed, restarted, too long.
 
-use std::sync::Mutex;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 
 use super::server::{Reaction, Server, client, gzip, hasty, options};
@@ -62,22 +62,22 @@ struct Recorder {
 
 impl Progress for Recorder {
     fn announce(&self, bytes: u64) {
-        self.announced.lock().unwrap().push(bytes);
+        self.announced.lock().push(bytes);
     }
 
     fn add(&self, bytes: u64) {
-        self.events.lock().unwrap().push(Some(bytes));
+        self.events.lock().push(Some(bytes));
     }
 
     fn restart(&self) {
-        self.events.lock().unwrap().push(None);
+        self.events.lock().push(None);
     }
 }
 
 impl Recorder {
     /// The number of bytes before and after each restart.
     fn sums(&self) -> Vec<u64> {
-        let events = self.events.lock().unwrap();
+        let events = self.events.lock();
         events.split(Option::is_none).map(|part| part.iter().flatten().sum()).collect()
     }
 }
@@ -128,7 +128,7 @@ async fn changed_package_starts_over() {
     assert_eq!(bytes, BODY);
     assert_eq!(downloaded.digest.0, <[u8; 32]>::from(Sha256::digest(BODY)));
     assert_eq!(progress.sums(), [5, 10]);
-    assert_eq!(*progress.announced.lock().unwrap(), [10, 10]);
+    assert_eq!(*progress.announced.lock(), [10, 10]);
 }
 
 #[tokio::test]

@@ -218,7 +218,7 @@ async fn pieces_that_do_not_fit_together_are_not_fetched_again() {
 
 /// Notes the end of the package that its server sends.
 #[derive(Default)]
-struct End(std::sync::Mutex<Vec<tokio::task::JoinHandle<Option<bytes::Bytes>>>>);
+struct End(parking_lot::Mutex<Vec<tokio::task::JoinHandle<Option<bytes::Bytes>>>>);
 
 impl Progress for End {
     fn announce(&self, _bytes: u64) {}
@@ -229,7 +229,7 @@ impl Progress for End {
 
     fn divisible(&self, origin: Origin, offset: u64) {
         assert_eq!((origin.total(), offset), (SIZE as u64, 0));
-        self.0.lock().unwrap().push(tokio::spawn(async move { origin.end(9).await }));
+        self.0.lock().push(tokio::spawn(async move { origin.end(9).await }));
     }
 }
 

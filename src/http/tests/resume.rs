@@ -83,9 +83,9 @@ async fn wrong_and_refused_ranges_start_over() {
         Reaction::answer(206, &["Content-Range: bytes 4-8/10"], "xxxxx"),
         Reaction::answer(416, &["Content-Range: bytes */3"], ""),
     ] {
-        let reaction = std::sync::Mutex::new(Some(reaction));
+        let reaction = parking_lot::Mutex::new(Some(reaction));
         let server = Server::start(move |_, _| {
-            let first = reaction.lock().unwrap().take();
+            let first = reaction.lock().take();
             first.unwrap_or_else(|| Reaction::answer(200, &[], BODY))
         })
         .await;

@@ -1,9 +1,10 @@
 //! A server that records requests and sends the bytes chosen by the test.
 
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
@@ -123,7 +124,7 @@ impl Server {
 
     /// The requests so far, in lower case.
     pub(super) fn requests(&self) -> Vec<String> {
-        self.log.requests.lock().unwrap().clone()
+        self.log.requests.lock().clone()
     }
 }
 
@@ -149,7 +150,7 @@ async fn serve(mut stream: impl AsyncRead + AsyncWrite + Unpin, react: Arc<React
         return;
     };
     let number = {
-        let mut seen = log.requests.lock().unwrap();
+        let mut seen = log.requests.lock();
         seen.push(request.to_lowercase());
         seen.len() - 1
     };

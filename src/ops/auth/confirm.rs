@@ -86,8 +86,8 @@ pub(in crate::ops) async fn confirm_hosts(
 #[cfg(test)]
 mod tests {
     use std::io;
-    use std::sync::Mutex;
 
+    use parking_lot::Mutex;
     use tokio::sync::mpsc;
 
     use super::*;
@@ -108,7 +108,7 @@ mod tests {
             self.is_there
         }
         fn ask(&self, question: &str) -> io::Result<String> {
-            self.questions.lock().unwrap().push(question.to_owned());
+            self.questions.lock().push(question.to_owned());
             Ok(self.types.to_owned())
         }
         fn ask_hidden(&self, _: &str) -> io::Result<Secret> {
@@ -127,7 +127,7 @@ mod tests {
         let host = "evil.example".parse().unwrap();
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         let confirmed = runtime.block_on(confirm_hosts(&host, way, Some(record), &dialog));
-        (confirmed.is_ok(), user.questions.lock().unwrap().len())
+        (confirmed.is_ok(), user.questions.lock().len())
     }
 
     #[test]

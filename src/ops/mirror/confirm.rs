@@ -6,7 +6,8 @@
 //! registry, it doubts all packages of the provider that other keys have signed.
 
 use std::collections::BTreeSet;
-use std::sync::{MutexGuard, PoisonError};
+
+use parking_lot::MutexGuard;
 
 use crate::address::ProviderAddr;
 use crate::document::PackageId;
@@ -145,6 +146,6 @@ impl Run<'_> {
     }
 
     fn doubted(&self) -> MutexGuard<'_, BTreeSet<PackageId>> {
-        self.doubted.lock().unwrap_or_else(PoisonError::into_inner)
+        self.doubted.lock()
     }
 }

@@ -34,7 +34,9 @@
 //!   learns count at once, and the registry is asked about packages that others have signed.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::address::ProviderAddr;
 use crate::document::{KnownSigners, PackageId};
@@ -123,7 +125,7 @@ impl KeyTrust {
             other => matches!(other, Err(PackageFailure::ChangedKey { .. })),
         };
         if is_disputed {
-            self.refused.lock().unwrap_or_else(PoisonError::into_inner).insert(addr.clone());
+            self.refused.lock().insert(addr.clone());
         }
         judged?;
         let Some(sums) = sums.filter(|_| !known.is_empty()) else {
@@ -174,7 +176,7 @@ impl KeyTrust {
     }
 
     fn stored(&self) -> MutexGuard<'_, BTreeSet<(ProviderAddr, Option<String>)>> {
-        self.stored.lock().unwrap_or_else(PoisonError::into_inner)
+        self.stored.lock()
     }
 
     /// Records the key that signed the `sums` of a provider's registry.
@@ -220,7 +222,7 @@ impl KeyTrust {
     /// Whether only the mirror itself vouches for the keys in its records, and the source uses another one, or none.
     /// Either can be forged, so the run lists neither.
     pub(in crate::ops) fn is_disputed(&self, store: &MirrorStore, addr: &ProviderAddr) -> bool {
-        self.refused.lock().unwrap_or_else(PoisonError::into_inner).contains(addr)
+        self.refused.lock().contains(addr)
             && self.rules(store, addr).signers_of(addr).is_empty()
             && !self.stored().iter().any(|(stored, _)| stored == addr)
     }
@@ -235,7 +237,7 @@ impl KeyTrust {
     ) -> Result<(), StoreError> {
         let mut learnt = self.learnt().clone();
         // Otherwise the next run would know the key that this one has refused, and accept it.
-        for addr in self.refused.lock().unwrap_or_else(PoisonError::into_inner).iter() {
+        for addr in self.refused.lock().iter() {
             learnt.forget(addr);
         }
         let save = async |file: &SignerFile| match new_keys {
@@ -254,7 +256,7 @@ impl KeyTrust {
     }
 
     fn learnt(&self) -> MutexGuard<'_, KnownSigners> {
-        self.learnt.lock().unwrap_or_else(PoisonError::into_inner)
+        self.learnt.lock()
     }
 }
 

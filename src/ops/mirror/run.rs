@@ -1,7 +1,7 @@
 //! `mirror`: fills or updates a mirror directory.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::SystemTime;
 
 use futures_util::StreamExt;
@@ -204,16 +204,16 @@ pub(super) struct Run<'a> {
     /// For tasks that change documents.
     turns: Semaphore,
     /// The versions that the views do not list yet.
-    unlisted: std::sync::Mutex<Unlisted>,
+    unlisted: parking_lot::Mutex<Unlisted>,
     pub(super) key_trust: KeyTrust,
     /// Packages in the mirror that could not be verified.
-    unproved: std::sync::Mutex<BTreeSet<PackageId>>,
+    unproved: parking_lot::Mutex<BTreeSet<PackageId>>,
     /// Archives by other programs that are not those of their source.
-    disproved: std::sync::Mutex<BTreeSet<PackageId>>,
+    disproved: parking_lot::Mutex<BTreeSet<PackageId>>,
     /// Packages in the mirror that are signed, but by keys that no registry has used in this run.
-    pub(super) doubted: std::sync::Mutex<BTreeSet<PackageId>>,
+    pub(super) doubted: parking_lot::Mutex<BTreeSet<PackageId>>,
     /// Providers whose registry did not respond.
-    pub(super) silent: std::sync::Mutex<BTreeSet<ProviderAddr>>,
+    pub(super) silent: parking_lot::Mutex<BTreeSet<ProviderAddr>>,
     pub(super) source: &'a dyn Source,
     pub(super) fetcher: &'a Fetcher<'a>,
     pub(super) store: &'a MirrorStore,
@@ -244,12 +244,12 @@ impl<'a> Run<'a> {
     ) -> Self {
         Self {
             turns: Semaphore::new(store.tree().writers()),
-            unlisted: std::sync::Mutex::default(),
+            unlisted: parking_lot::Mutex::default(),
             key_trust: KeyTrust::default(),
-            unproved: std::sync::Mutex::default(),
-            disproved: std::sync::Mutex::default(),
-            doubted: std::sync::Mutex::default(),
-            silent: std::sync::Mutex::default(),
+            unproved: parking_lot::Mutex::default(),
+            disproved: parking_lot::Mutex::default(),
+            doubted: parking_lot::Mutex::default(),
+            silent: parking_lot::Mutex::default(),
             source,
             fetcher,
             store,
@@ -455,12 +455,12 @@ impl Run<'_> {
         self.finished(outcome)
     }
 
-    fn unproved(&self) -> std::sync::MutexGuard<'_, BTreeSet<PackageId>> {
-        self.unproved.lock().unwrap_or_else(PoisonError::into_inner)
+    fn unproved(&self) -> parking_lot::MutexGuard<'_, BTreeSet<PackageId>> {
+        self.unproved.lock()
     }
 
-    pub(super) fn disproved(&self) -> std::sync::MutexGuard<'_, BTreeSet<PackageId>> {
-        self.disproved.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn disproved(&self) -> parking_lot::MutexGuard<'_, BTreeSet<PackageId>> {
+        self.disproved.lock()
     }
 
     fn finished(&self, outcome: PackageOutcome) -> PackageOutcome {
@@ -526,8 +526,7 @@ impl Run<'_> {
     /// Whether clients should see a new package before the end of the run.
     fn is_due(&self, id: &PackageId) -> bool {
         // Several writers would write the same views again and again.
-        self.store.tree().writers() == 1
-            && self.unlisted.lock().unwrap_or_else(PoisonError::into_inner).note(id)
+        self.store.tree().writers() == 1 && self.unlisted.lock().note(id)
     }
 
     /// Gets the metadata of a package, which has to be the release that the mirror knows.

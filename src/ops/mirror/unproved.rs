@@ -3,7 +3,8 @@
 //! signers are doubted are compared as well.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{MutexGuard, PoisonError};
+
+use parking_lot::MutexGuard;
 
 use crate::address::ProviderAddr;
 use crate::document::{PackageId, Verdict};
@@ -51,7 +52,7 @@ impl Run<'_> {
     }
 
     pub(super) fn silent(&self) -> MutexGuard<'_, BTreeSet<ProviderAddr>> {
-        self.silent.lock().unwrap_or_else(PoisonError::into_inner)
+        self.silent.lock()
     }
 
     /// Compares the other unproved archives of these providers with their source, so that the views list

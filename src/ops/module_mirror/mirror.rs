@@ -1,7 +1,9 @@
 //! Mirrors modules: walks all trees level by level, and handles each package once.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use super::expected::Expected;
 use super::mirror_tree::{MirrorTree, Start};
@@ -190,7 +192,7 @@ impl Run<'_> {
     }
 
     fn states(&self) -> MutexGuard<'_, BTreeMap<String, PackageState>> {
-        self.done.lock().unwrap_or_else(PoisonError::into_inner)
+        self.done.lock()
     }
 
     /// The number of the call to report an error with: the one whose lock entry rejects the

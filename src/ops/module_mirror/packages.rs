@@ -3,8 +3,9 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex as StdMutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex as SyncMutex;
 use tokio::sync::{Mutex, MutexGuard};
 
 use super::expected::{Expected, FarSideFit};
@@ -41,7 +42,7 @@ pub(super) struct Packages<'p> {
     documents: &'p MirrorStore,
     /// Only one task at a time changes documents.
     turn: Mutex<()>,
-    places: StdMutex<BTreeMap<PackagePlace, Arc<Mutex<()>>>>,
+    places: SyncMutex<BTreeMap<PackagePlace, Arc<Mutex<()>>>>,
     /// Only one task at a time writes repositories.
     repositories: Mutex<()>,
     pub(super) scratch: Scratch,
@@ -102,7 +103,7 @@ impl<'p> Packages<'p> {
             effect: request.effect,
             documents,
             turn: Mutex::default(),
-            places: StdMutex::default(),
+            places: SyncMutex::default(),
             repositories: Mutex::default(),
             scratch: Scratch::new(&temporary),
         }
@@ -136,7 +137,7 @@ impl<'p> Packages<'p> {
 
     /// Only one task at a time works on an archive or repository.
     pub(super) fn turn_of(&self, place: &PackagePlace) -> Arc<Mutex<()>> {
-        let mut turns = self.places.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut turns = self.places.lock();
         Arc::clone(turns.entry(place.clone()).or_default())
     }
 

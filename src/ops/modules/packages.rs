@@ -2,8 +2,9 @@
 //! the package cache; further uses are copies (facts/modules 3.3).
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex as StdMutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex as SyncMutex;
 use tokio::sync::Mutex;
 
 use crate::address::{ModuleAddr, PackageDir};
@@ -74,7 +75,7 @@ pub(in crate::ops) struct ModulePackages<'g> {
     releases: Option<ModuleReleases>,
     cached: CachedModules<'g>,
     /// The first use in each modules directory, by name.
-    uses: StdMutex<BTreeMap<String, Uses>>,
+    uses: SyncMutex<BTreeMap<String, Uses>>,
 }
 
 impl<'g> ModulePackages<'g> {
@@ -87,7 +88,7 @@ impl<'g> ModulePackages<'g> {
             origins,
             releases: cache.map(PackageCache::module_releases),
             cached: CachedModules::new(cache, reporter),
-            uses: StdMutex::default(),
+            uses: SyncMutex::default(),
         }
     }
 
@@ -177,7 +178,7 @@ impl<'g> ModulePackages<'g> {
     }
 
     fn uses_of(&self, origin: &PackageOrigin) -> Uses {
-        let mut uses = self.uses.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut uses = self.uses.lock();
         Arc::clone(uses.entry(origin.name()).or_default())
     }
 

@@ -2,9 +2,10 @@
 //! the processor.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
 
@@ -59,7 +60,7 @@ impl Ahead {
 
     /// Begins if the file has `offset` bytes and enough is to come from `origin`.
     pub(super) fn begin(&self, origin: Origin, offset: u64) {
-        let mut reading = self.reading.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut reading = self.reading.lock();
         if reading.is_some() || origin.total().saturating_sub(offset) < LEAST {
             return;
         }
@@ -89,7 +90,7 @@ impl Ahead {
     }
 
     fn take(&self) -> Option<Reading> {
-        self.reading.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.reading.lock().take()
     }
 }
 

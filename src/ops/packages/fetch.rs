@@ -2,9 +2,10 @@
 //! through here.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 
 use crate::address::ProviderAddr;
 use crate::disk::{DiskError, RootedPath, TempFile, TreeFile, when_free};
@@ -64,12 +65,12 @@ pub struct PackageSizes(Arc<Mutex<BTreeMap<ProviderAddr, u64>>>);
 
 impl PackageSizes {
     fn note(&self, addr: &ProviderAddr, bytes: u64) {
-        let mut sizes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sizes = self.0.lock();
         sizes.insert(addr.clone(), bytes);
     }
 
     fn last(&self, addr: &ProviderAddr) -> Option<u64> {
-        let sizes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let sizes = self.0.lock();
         sizes.get(addr).copied()
     }
 }

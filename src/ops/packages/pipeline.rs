@@ -5,11 +5,12 @@
 //! late and only in part, so a free worker takes the largest package known at that time. A task
 //! that has to wait for a host gives its slot to another task.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
+use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// How many items are prepared before a worker is free for them.
@@ -44,7 +45,7 @@ impl Slot {
     }
 
     fn exchange(&self, permit: Option<OwnedSemaphorePermit>) -> Option<OwnedSemaphorePermit> {
-        let mut held = self.permit.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut held = self.permit.lock();
         std::mem::replace(&mut held, permit)
     }
 }

@@ -1,7 +1,9 @@
 //! The signers that a run has seen, and how they are saved.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::SystemTime;
+
+use parking_lot::Mutex;
 
 use crate::address::ProviderAddr;
 use crate::disk;
@@ -34,8 +36,8 @@ impl SeenSigners {
         add_first(file, new).await
     }
 
-    fn seen(&self) -> std::sync::MutexGuard<'_, KnownSigners> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    fn seen(&self) -> parking_lot::MutexGuard<'_, KnownSigners> {
+        self.0.lock()
     }
 }
 

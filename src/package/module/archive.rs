@@ -21,7 +21,8 @@
 //! known to be sound.
 
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 use super::archive_error::ModuleArchiveError;
 use super::format::ModuleFormat;
@@ -63,7 +64,7 @@ pub fn unpack_module(
     limits: ModuleLimits,
 ) -> Result<(), ModuleArchiveError> {
     let mut target = ModuleTarget::new(dest, limits);
-    let turn = || XZ_TURN.lock().unwrap_or_else(PoisonError::into_inner);
+    let turn = || XZ_TURN.lock();
     let _turn = (format == ModuleFormat::TarXz).then(turn);
     match format {
         ModuleFormat::Zip => zip::unpack(path, &mut target)?,

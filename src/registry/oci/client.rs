@@ -1,8 +1,9 @@
 //! Requests for tags, manifests and blobs, with the login that the registry asks for.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex as StdMutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex as SyncMutex;
 use serde::Deserialize;
 use tokio::sync::Mutex;
 use url::Url;
@@ -37,7 +38,7 @@ pub struct OciRegistry {
     pub(super) http: Client,
     retry: RetryPolicy,
     logins: Arc<OciLogins>,
-    keys: Arc<StdMutex<BTreeMap<OciRepository, Slot>>>,
+    keys: Arc<SyncMutex<BTreeMap<OciRepository, Slot>>>,
 }
 
 /// What a registry has asked for, for one repository. Locked while it is asked for anew.
@@ -315,7 +316,7 @@ impl OciRegistry {
     }
 
     fn slot(&self, repository: &OciRepository) -> Slot {
-        let mut slots = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut slots = self.keys.lock();
         Arc::clone(slots.entry(repository.clone()).or_default())
     }
 

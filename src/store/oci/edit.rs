@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 
@@ -72,7 +72,7 @@ impl OciTree {
     /// Makes a repository ready for manifests, and lists it among those of the mirror.
     fn prepare(&self, section: &Section) -> Result<(), DiskError> {
         let (repository, dir) = (self.repository(section)?, section.dir());
-        let is_prepared = || self.prepared.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_prepared = || self.prepared.lock();
         if is_prepared().contains(&repository) {
             return Ok(());
         }

@@ -6,7 +6,9 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use super::contents::{Contents, Item};
 use super::edit::{Blob, Edits};
@@ -94,15 +96,15 @@ impl OciTree {
     }
 
     pub(super) fn waiting(&self) -> MutexGuard<'_, BTreeMap<(PathBuf, String), Edits>> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        self.waiting.lock()
     }
 
     fn blobs(&self) -> MutexGuard<'_, HashMap<Sha256Digest, OciRepository>> {
-        self.blobs.lock().unwrap_or_else(PoisonError::into_inner)
+        self.blobs.lock()
     }
 
     pub(super) fn sections(&self) -> MutexGuard<'_, BTreeMap<PathBuf, State>> {
-        self.sections.lock().unwrap_or_else(PoisonError::into_inner)
+        self.sections.lock()
     }
 
     pub(super) fn repository(&self, section: &Section) -> Result<OciRepository, DiskError> {

@@ -14,7 +14,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::address::Platform;
 use crate::disk::{self, RootedPath, TempDir};
@@ -58,7 +60,7 @@ pub async fn verify_mirrored(
     let prepare = |(id, locks)| run.prepare(id, locks);
     let work = |work, slot| run.examine(work, slot);
     heaviest_first(wanted, request.jobs, prepare, work).await;
-    let mut account = run.account.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let mut account = run.account.into_inner();
     let invented = read.invented_hashes(place).await;
     if let MirrorPlace::Directory(store) = place {
         for site in &request.locks {
@@ -324,7 +326,7 @@ impl Run<'_> {
     }
 
     fn account(&self) -> MutexGuard<'_, Account> {
-        self.account.lock().unwrap_or_else(PoisonError::into_inner)
+        self.account.lock()
     }
 }
 
