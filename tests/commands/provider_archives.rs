@@ -46,7 +46,7 @@ fn bytes_that_are_no_archive() {
 failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
 error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
   caused by: the archive is not a valid zip file
-  caused by: Missing end of central directory
+  caused by: invalid Zip archive: Could not find EOCD
 
 hint: do not use this package: it was published broken or damaged in storage; report it to its source
 ",
