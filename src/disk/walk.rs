@@ -101,7 +101,8 @@ pub(super) fn metadata(entry: &DirEntry) -> Result<Metadata, DiskError> {
     entry.path().symlink_metadata().map_err(DiskError::on("access", entry.path()))
 }
 
-#[cfg(all(test, unix))]
+#[cfg(test)]
+#[cfg(unix)]
 mod tests {
     use std::fs;
     use std::os::unix::fs::symlink;

@@ -249,7 +249,7 @@ async fn end_of_a_package_can_arrive_first() {
         let target = RootedPath::new(root.path()).join("package.zip");
         let target = TempFile::create_beside(&target).unwrap();
         client.download(&request, &target, &end).await.unwrap();
-        let [got] = &mut end.0.into_inner().unwrap()[..] else { panic!("asked more than once") };
+        let [got] = &mut end.0.into_inner()[..] else { panic!("asked more than once") };
         let expected = knows_ranges.then(|| &PACKAGE[SIZE - 9..]);
         assert_eq!(got.await.unwrap().as_deref(), expected);
     }
