@@ -224,8 +224,8 @@ hint: a proxy or artifact store may have changed the package; if the error persi
 --- stdout
 installed 1 provider into `a`, `c` in [TIME], 1 failure
 --- stderr
-installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
 failed `registry.example.test/acme/net` 1.1.0 for `linux_amd64`
+installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
 error: cannot install the root modules `a`, `b`
 {reason}"
         );

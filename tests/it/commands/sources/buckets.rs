@@ -310,6 +310,10 @@ fn the_tools_install_the_same_files_from_the_same_store() {
     let ours = found();
     assert!(ours.len() > 5, "{ours:#?}");
     for tool in terraform::all() {
+        // OpenTofu 1.11 uses HTTPS even for `s3::http://`.
+        if tool.name == "tofu" && tool.version() == (1, 11) {
+            continue;
+        }
         fs::remove_dir_all(scene.cx.work().join("root/.terraform")).unwrap();
         scene.cx.run_other(&tool.program, ["-chdir=root", "get"]).expect_code(0);
         assert_eq!(found(), ours, "{}", tool.name);
