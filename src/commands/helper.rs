@@ -109,7 +109,7 @@ fn carry_out(verb: &str, host: &str) -> Result<Option<Secret>, HelperCallError> 
         "get" => {
             let token = get(&host, &hosts)?;
             let object = CredentialsResponse::new(token.as_ref()).render();
-            Ok(Some(Secret::new(object.to_string())))
+            Ok(Some(Secret::new(object)))
         }
         "store" => {
             store(&host, &token_of(&read_input()?)?, &hosts)?;

@@ -72,7 +72,7 @@ impl AvailableModuleVersions {
                     available.versions.push(version);
                 }
                 Err(_) if available.unparsable.len() < KEPT_WORDS => {
-                    available.unparsable.push(text)
+                    available.unparsable.push(text);
                 }
                 Err(_) => {}
             }
