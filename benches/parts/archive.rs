@@ -6,6 +6,7 @@ use std::path::Path;
 
 use divan::Bencher;
 use divan::counter::BytesCount;
+use provender::disk::RootedPath;
 use provender::package::{h1_of_directory, h1_of_zip, inspect, unpack};
 use tempfile::TempDir;
 use zip::ZipWriter;
@@ -42,7 +43,7 @@ fn measure(bencher: Bencher, run: impl Fn(&Path, &Path) + Sync) {
     let unpacked = directory.path().join("unpacked");
     write(&archive).expect("the archive can be written");
     fs::create_dir(&unpacked).expect("a directory can be made");
-    unpack(&archive, &unpacked, "net").expect("it is a package");
+    unpack(&archive, &RootedPath::new(&unpacked), "net").expect("it is a package");
     bencher.counter(BytesCount::new(SIZE)).bench(|| run(&archive, &unpacked));
 }
 

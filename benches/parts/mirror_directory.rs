@@ -44,7 +44,7 @@ impl Mirror {
 
     fn add(&self, version: &Version) -> io::Result<()> {
         let (layout, digest) = (self.layout(), Sha256Digest([7; 32]));
-        fs::create_dir_all(layout.records_dir(&self.addr).join(version.to_string()))?;
+        fs::create_dir_all(layout.records_dir(&self.addr).join(version.to_string()).unchecked())?;
         for id in self.ids(version) {
             let record = Record {
                 filename: id.archive_name(),
@@ -58,8 +58,8 @@ impl Mirror {
                 signed_at: None,
                 release: None,
             };
-            fs::write(layout.archive(&id), ARCHIVE)?;
-            fs::write(layout.record(&id, digest), record.render())?;
+            fs::write(layout.archive(&id).unchecked(), ARCHIVE)?;
+            fs::write(layout.record(&id, digest).unchecked(), record.render())?;
         }
         Ok(())
     }

@@ -124,7 +124,8 @@ impl Archives {
         let addr =
             ProviderAddr::parse_canonical("registry.example.test/acme/net").expect("it is one");
         let layout = MirrorLayout::new(directory.path());
-        fs::create_dir_all(layout.provider_dir(&addr)).expect("a directory can be made");
+        fs::create_dir_all(layout.provider_dir(&addr).unchecked())
+            .expect("a directory can be made");
         let mut index = MirrorIndex::default();
         for (minor, archive) in (0..).zip(&self.0) {
             let id = PackageId {
@@ -133,17 +134,17 @@ impl Archives {
                 platform: "linux_amd64".parse().expect("it is one"),
             };
             let path = layout.archive(&id);
-            fs::write(&path, archive).expect("it can be written");
-            let contents = inspect(&path, "net").expect("it is a package");
+            fs::write(&path.unchecked(), archive).expect("it can be written");
+            let contents = inspect(path.unchecked(), "net").expect("it is a package");
             let hashes = [contents.h1_zip, PackageHash::zh(Sha256Digest::of(archive))];
             let mut document = VersionDocument::default();
             let entry = ArchiveEntry::new(layout.archive_url(&id), hashes);
             document.archives.insert(id.platform.clone(), entry);
             let path = layout.version_document(&addr, &id.version);
-            fs::write(path, document.render()).expect("it can be written");
+            fs::write(path.unchecked(), document.render()).expect("it can be written");
             index.versions.insert(id.version);
         }
-        fs::write(layout.index(&addr), index.render()).expect("it can be written");
+        fs::write(layout.index(&addr).unchecked(), index.render()).expect("it can be written");
         directory
     }
 }

@@ -52,7 +52,7 @@ impl KeyringHosts {
             return Ok(false);
         }
         let path = RootedPath::of_file(&self.path);
-        disk::create_private_dir_all(path.parent().unwrap_or(Path::new(".")))?;
+        disk::create_private_dir_all(path.unchecked().parent().unwrap_or(Path::new(".")))?;
         let _lock = FileLock::exclusive(&path.with_file_name("keyring-hosts.lock"), || {})?;
         let mut hosts = self.all()?;
         let is_changed = change(&mut hosts);

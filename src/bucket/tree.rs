@@ -8,7 +8,6 @@
 
 use std::collections::{BTreeMap, HashSet};
 use std::fmt;
-use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -118,7 +117,7 @@ impl Bucket {
 
     fn transfer_fault(&self, action: &'static str, path: &Path, error: TransferError) -> DiskError {
         let (kind, scratch) = (self.place.kind, self.scratch.path());
-        transfer_fault(kind, action, &self.place(path), scratch, error)
+        transfer_fault(kind, action, &self.place(path), scratch.unchecked(), error)
     }
 
     /// The names of the objects below `dir`. Asks the store if that is necessary.
@@ -324,7 +323,7 @@ impl Bucket {
 
     fn download(&self, name: &str, to: &RootedPath) -> Result<(), DiskError> {
         let path = Path::new(name);
-        let mut file = File::create_new(to).map_err(DiskError::on("create", to))?;
+        let mut file = to.create_new()?;
         // Clients get the twin.
         let key = self.key(&self.twin(name).unwrap_or_else(|| name.to_owned()), path)?;
         let cap = self.listing().get(name).map_or(FILE_CAP, |it| it.size.min(FILE_CAP));
@@ -429,7 +428,7 @@ impl FileTree for Bucket {
                 self.download(name, &file)?;
             }
         }
-        Ok(LocalCopy::copy(target, home))
+        Ok(LocalCopy::copy(target.unchecked(), home))
     }
 
     fn write_all(&self, files: &[(&Path, &[u8])]) -> Result<(), DiskError> {

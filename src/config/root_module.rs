@@ -76,7 +76,8 @@ impl RootModule {
         let found = repository(&dir, home.as_deref());
         let data_dir = data_dir_of(&dir, repository(&dir, None).as_deref(), environment);
         let repository = Boundary::of_checkout(found.as_deref().unwrap_or(&dir));
-        let repository = repository.without(closed_data_dirs(&dir, &data_dir, environment));
+        let repository =
+            repository.without(closed_data_dirs(&dir, data_dir.unchecked(), environment));
         let root = Self {
             working_dir: working_dir(&dir, environment),
             repository,
@@ -156,15 +157,16 @@ impl RootModule {
         }
         let file = self.workspace_file();
         let read = || {
-            let bytes = disk::read_capped(&file, WORKSPACE_CAP).ok()?;
+            let bytes = disk::read_capped(file.unchecked(), WORKSPACE_CAP).ok()?;
             String::from_utf8(bytes).ok()
         };
         let text = match file.is_there() {
             Ok(true) => read(),
             Ok(false) => Some(String::new()),
-            Err(_) => file.symlink_metadata().is_err().then(String::new),
+            Err(_) => file.unchecked().symlink_metadata().is_err().then(String::new),
         };
-        let text = text.ok_or_else(|| Withheld::Workspace { file: file.to_path_buf() })?;
+        let text =
+            text.ok_or_else(|| Withheld::Workspace { file: file.unchecked().to_path_buf() })?;
         Ok(Some(text.trim()).filter(|it| !it.is_empty()).unwrap_or(DEFAULT_WORKSPACE).to_owned())
     }
 

@@ -239,7 +239,7 @@ fn files_of_backend(
         text.as_deref().filter(|it| !it.is_empty()).unwrap_or(usual).nfc().collect()
     };
     let dir = named(workspace_dir, WORKSPACES_DIR);
-    let unknown = |_| StateError::Workspace { path: root.workspace_file().into() };
+    let unknown = |_| StateError::Workspace { path: root.workspace_file().unchecked().to_owned() };
     let selected = root.workspace().map_err(unknown)?;
     // With a backend, `init` replaces a selected workspace that does not exist.
     let is_replaced = backend.is_some()
@@ -267,15 +267,16 @@ fn in_repository(root: &RootModule, path: &str) -> Option<PathBuf> {
 /// Where the local state is according to the backend that `init` has saved in `data_dir`.
 fn saved_state_place(data_dir: &RootedPath) -> Result<Option<StatePlace>, StateError> {
     let path = data_dir.join(STATE_FILE);
-    if path.symlink_metadata().is_err() {
+    if path.unchecked().symlink_metadata().is_err() {
         return Ok(None);
     }
     path.refuse_all_links()?;
-    let bytes = disk::read_capped(&path, MAX_BYTES)?;
+    let bytes = disk::read_capped(path.unchecked(), MAX_BYTES)?;
     if bytes.trim_ascii().is_empty() {
         return Ok(None);
     }
-    local_backend(&bytes).map_err(|source| StateError::Broken { path: path.into(), source })
+    local_backend(&bytes)
+        .map_err(|source| StateError::Broken { path: path.unchecked().to_owned(), source })
 }
 
 fn local_backend(saved: &[u8]) -> Result<Option<StatePlace>, JsonError> {

@@ -44,11 +44,11 @@ mod tests {
     fn copied_bytes_have_the_digest_of_the_file() {
         let root = tempfile::tempdir().unwrap();
         let from = RootedPath::new(root.path()).join("from");
-        std::fs::write(&from, vec![7; ReadBuffer::USUAL + 1]).unwrap();
+        std::fs::write(from.unchecked(), vec![7; ReadBuffer::USUAL + 1]).unwrap();
         let temp = TempFile::create_beside(&RootedPath::new(root.path()).join("to")).unwrap();
-        let (digest, size) = copy_hashed(&from, temp.file()).unwrap();
+        let (digest, size) = copy_hashed(from.unchecked(), temp.file()).unwrap();
         assert_eq!(size, ReadBuffer::USUAL as u64 + 1);
-        assert_eq!(digest, crate::disk::sha256(&from).unwrap());
+        assert_eq!(digest, crate::disk::sha256(from.unchecked()).unwrap());
         assert_eq!(digest, crate::disk::sha256(temp.path()).unwrap());
     }
 
@@ -64,9 +64,9 @@ mod tests {
     fn temporary_gets_the_content() {
         let root = tempfile::tempdir().unwrap();
         let from = RootedPath::new(root.path()).join("from");
-        std::fs::write(&from, "bytes").unwrap();
+        std::fs::write(from.unchecked(), "bytes").unwrap();
         let temp = TempFile::create_beside(&RootedPath::new(root.path()).join("to")).unwrap();
-        copy_into(&from, &temp).unwrap();
+        copy_into(from.unchecked(), &temp).unwrap();
         assert_eq!(std::fs::read(temp.path()).unwrap(), b"bytes");
     }
 }

@@ -13,7 +13,7 @@ use crate::disk::stamp::not_regular;
 use crate::disk::system::{self, DirPair};
 use crate::disk::tree::TreeHasher;
 use crate::disk::walk::metadata;
-use crate::disk::{DiskError, TreeContent, WalkLimits, walk};
+use crate::disk::{DiskError, RootedPath, TreeContent, WalkLimits, walk};
 
 /// How files were placed, from the cheapest and most independent method to the most expensive one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -82,7 +82,11 @@ impl CopyOptions {
 
 /// Copies everything below `from` to the empty directory `to`. Returns the most expensive method
 /// that was needed. Refuses pipes and devices.
-pub fn copy_tree(from: &Path, to: &Path, options: CopyOptions) -> Result<Placement, DiskError> {
+pub fn copy_tree(
+    from: &Path,
+    to: &RootedPath,
+    options: CopyOptions,
+) -> Result<Placement, DiskError> {
     let from = match options.symlinks {
         Symlinks::Resolve => fs::canonicalize(from).map_err(DiskError::on("access", from))?,
         Symlinks::Refuse | Symlinks::Preserve => from.to_owned(),
@@ -92,7 +96,7 @@ pub fn copy_tree(from: &Path, to: &Path, options: CopyOptions) -> Result<Placeme
 
 /// Like [`copy_tree()`] with plain copies and preserved symlinks, but returns the digest and size of
 /// what was read.
-pub fn copy_tree_hashed(from: &Path, to: &Path) -> Result<TreeContent, DiskError> {
+pub fn copy_tree_hashed(from: &Path, to: &RootedPath) -> Result<TreeContent, DiskError> {
     let options = CopyOptions::new(&[Placement::Copy], Symlinks::Preserve);
     let mut hasher = TreeHasher::new();
     Copier { from, options, hasher: Some(&mut hasher), open: None }.run(to)?;
@@ -109,7 +113,8 @@ struct Copier<'a> {
 }
 
 impl Copier<'_> {
-    fn run(mut self, to: &Path) -> Result<Placement, DiskError> {
+    fn run(mut self, to: &RootedPath) -> Result<Placement, DiskError> {
+        let to = to.checked()?;
         let limits = if self.hasher.is_some() { TreeHasher::LIMITS } else { WalkLimits::default() };
         let mut entries = walk(self.from, limits);
         while let Some(entry) = entries.next().transpose()? {
@@ -220,12 +225,14 @@ mod tests {
         for options in [CopyOptions::REFLINKED, CopyOptions::HARD_LINKED, plain] {
             let [to, again] = [(); 2].map(|()| tempfile::tempdir().unwrap());
             let (to, again) = (to.path(), again.path());
-            assert!(options.methods.contains(&copy_tree(from, to, options).unwrap()));
+            assert!(
+                options.methods.contains(&copy_tree(from, &RootedPath::new(to), options).unwrap())
+            );
             assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes", "{options:?}");
             assert_eq!(to.join("d/file").metadata().unwrap().mode() & 0o777, 0o755);
             assert!(to.join("d/empty").is_dir());
             symlink("d/file", to.join("link")).unwrap();
-            assert!(copy_tree(to, again, options).is_err());
+            assert!(copy_tree(to, &RootedPath::new(again), options).is_err());
         }
     }
 
@@ -237,14 +244,17 @@ mod tests {
         fs::write(from.join("d/file"), "bytes").unwrap();
         symlink("d/file", from.join("link")).unwrap();
         fs::create_dir(&to).unwrap();
-        copy_tree(&from, &to, CopyOptions::RESOLVED).unwrap();
+        copy_tree(&from, &RootedPath::new(&to), CopyOptions::RESOLVED).unwrap();
         assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes");
         assert!(!to.join("link").is_symlink() && to.join("link").is_file());
         for target in ["d", "../to/d/file"] {
             fs::remove_file(from.join("link")).unwrap();
             symlink(target, from.join("link")).unwrap();
             let again = tempfile::tempdir().unwrap();
-            assert!(copy_tree(&from, again.path(), CopyOptions::RESOLVED).is_err(), "{target}");
+            assert!(
+                copy_tree(&from, &RootedPath::new(again.path()), CopyOptions::RESOLVED).is_err(),
+                "{target}"
+            );
         }
     }
 
@@ -256,7 +266,7 @@ mod tests {
         fs::write(from.join("d/file"), "bytes").unwrap();
         fs::set_permissions(from.join("d/file"), fs::Permissions::from_mode(0o755)).unwrap();
         fs::create_dir(&to).unwrap();
-        copy_tree(&from, &to, CopyOptions::RESOLVED).unwrap();
+        copy_tree(&from, &RootedPath::new(&to), CopyOptions::RESOLVED).unwrap();
         let copy = to.join("d/file").metadata().unwrap();
         assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes");
         assert_eq!((copy.nlink(), copy.mode() & 0o777), (1, 0o755));
@@ -275,10 +285,10 @@ mod tests {
         fs::set_permissions(from.join("d"), fs::Permissions::from_mode(0o700)).unwrap();
         symlink("d/x.sh", from.join("l")).unwrap();
         symlink("/nowhere", from.join("broken")).unwrap();
-        copy_tree(&from, &to, CopyOptions::VISIBLE_SHARED).unwrap();
+        copy_tree(&from, &RootedPath::new(&to), CopyOptions::VISIBLE_SHARED).unwrap();
         let shared = root.path().join("shared");
         fs::create_dir(&shared).unwrap();
-        copy_tree(&from, &shared, CopyOptions::VISIBLE_SHARED).unwrap();
+        copy_tree(&from, &RootedPath::new(&shared), CopyOptions::VISIBLE_SHARED).unwrap();
         for to in [to, shared] {
             let mut names: Vec<String> = crate::disk::file_names(&to).unwrap();
             names.sort();
@@ -297,7 +307,7 @@ mod tests {
             fs::create_dir(dir).unwrap();
         }
         fs::write(from.join("file"), "good").unwrap();
-        copy_tree(&from, &to, CopyOptions::REFLINKED).unwrap();
+        copy_tree(&from, &RootedPath::new(&to), CopyOptions::REFLINKED).unwrap();
         fs::write(to.join("file"), "evil").unwrap();
         assert_eq!(fs::read(from.join("file")).unwrap(), b"good");
     }

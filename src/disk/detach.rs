@@ -10,7 +10,7 @@
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
-use crate::disk::DiskError;
+use crate::disk::{DiskError, RootedPath};
 
 /// The maximum number of files and directories to copy, and of broken links among them.
 const MOST_COPIES: usize = 100_000;
@@ -37,9 +37,9 @@ pub enum DetachError {
 /// Makes `part`, a directory in the tree `whole` or the tree itself, independent of its location.
 /// Links to other parts of the tree become copies of their targets. Links that stay in `part` are
 /// kept, and so are broken links that stay in the tree.
-pub fn detach(whole: &Path, part: &Path) -> Result<(), DetachError> {
+pub fn detach(whole: &Path, part: &RootedPath) -> Result<(), DetachError> {
     let real = |dir: &Path| dir.canonicalize().map_err(DiskError::on("read the directory", dir));
-    let (whole, part) = (real(whole)?, real(part)?);
+    let (whole, part) = (real(whole)?, real(part.checked()?)?);
     let mut detaching =
         Detaching { whole: &whole, part: &part, copies: 0, bytes: 0, open: Vec::new() };
     detaching.settle(&part)
@@ -179,7 +179,7 @@ mod tests {
         for (name, text) in links {
             symlink(text, deep.join(name)).unwrap();
         }
-        let result = detach(root.path(), &root.path().join("part"));
+        let result = detach(root.path(), &RootedPath::new(root.path()).join("part"));
         (root, result)
     }
 
@@ -236,7 +236,7 @@ mod tests {
         let large = fs::File::create(root.path().join("other/large")).unwrap();
         large.set_len(MOST_BYTES + 1).unwrap();
         symlink("../other/large", root.path().join("part/l")).unwrap();
-        let result = detach(root.path(), &root.path().join("part"));
+        let result = detach(root.path(), &RootedPath::new(root.path()).join("part"));
         assert!(matches!(result, Err(DetachError::TooMany)));
     }
 
@@ -247,7 +247,7 @@ mod tests {
             symlink("none", root.path().join(format!("other/{number}"))).unwrap();
             symlink("../other", root.path().join(format!("part/{number}"))).unwrap();
         }
-        let result = detach(root.path(), &root.path().join("part"));
+        let result = detach(root.path(), &RootedPath::new(root.path()).join("part"));
         assert!(matches!(result, Err(DetachError::TooMany)));
     }
 
@@ -256,7 +256,7 @@ mod tests {
         let (root, _) = detached(&[]);
         symlink("..", root.path().join("other/more/up")).unwrap();
         symlink("../other", root.path().join("part/l")).unwrap();
-        let result = detach(root.path(), &root.path().join("part"));
+        let result = detach(root.path(), &RootedPath::new(root.path()).join("part"));
         assert!(matches!(result, Err(DetachError::Link { .. })));
     }
 }

@@ -19,7 +19,7 @@ pub fn create_dir_all(path: &RootedPath) -> Result<(), DiskError> {
 /// Succeeds if the path does not exist.
 pub fn remove_dir_all(path: &RootedPath) -> Result<(), DiskError> {
     path.refuse_links()?;
-    remove_all(path)
+    remove_all(path.unchecked())
 }
 
 /// Removes what is at a path that has already been checked for links.
@@ -58,7 +58,7 @@ impl TempDir {
     /// Creates an empty directory next to `target`. Creates missing parents.
     pub fn create_beside(target: &RootedPath) -> Result<Self, DiskError> {
         target.make_parents()?;
-        Self::create(&builder(), parent_of(target))
+        Self::create(&builder(), parent_of(target.unchecked()))
     }
 
     /// Creates an empty directory in `dir` that only its owner can access (mode 0700), for secrets.
@@ -66,7 +66,7 @@ impl TempDir {
         create_dir_all(dir)?;
         let mut builder = builder();
         system::set_private_dir_mode(&mut builder);
-        Self::create(&builder, dir)
+        Self::create(&builder, dir.unchecked())
     }
 
     fn create(builder: &tempfile::Builder<'_, '_>, dir: &Path) -> Result<Self, DiskError> {
@@ -88,7 +88,7 @@ impl TempDir {
     /// Moves the directory to `target`, which it replaces like [`move_dir`]. Syncs nothing: the files
     /// inside are not synced either.
     pub fn persist(self, target: &RootedPath) -> Result<(), DiskError> {
-        move_dir(self.inner.path(), target)?;
+        move_dir(&self.path, target)?;
         // The directory has been moved, so there is nothing to remove.
         let _ = self.inner.keep();
         Ok(())
@@ -113,9 +113,9 @@ fn lock_dir(path: &Path, marker: &mut UseMarker) -> Result<Option<FileLock>, Dis
 /// Both must be on the same file system. If the system can swap two names, `to` exists at all
 /// times. Otherwise the old directory is moved aside first, and restored if the move fails. What
 /// was at `to` is removed, but not the target of a link. The files inside are not synced.
-pub fn rename_dir(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
+pub fn rename_dir(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
     move_dir(from, to)?;
-    let dir = parent_of(to);
+    let dir = parent_of(to.unchecked());
     system::sync_dir(dir).map_err(DiskError::on("sync the directory", dir))
 }
 
@@ -127,9 +127,14 @@ pub fn relocate(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
 }
 
 /// Like [`rename_dir`], but without syncing, for callers that move many directories and sync once.
-pub fn move_dir(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
+pub fn move_dir(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
+    // Links on the way to a root are allowed.
+    if from.dir().is_some() {
+        from.refuse_links()?;
+    }
     to.refuse_links()?;
-    if takes_a_free_place(from, to)? {
+    let from = from.unchecked();
+    if takes_a_free_place(from, to.unchecked())? {
         return Ok(());
     }
     match replace(from, to) {
@@ -146,7 +151,9 @@ const INCOMPLETE: &str = ".provender-incomplete";
 /// Replaces a directory in a layer of a container image, which overlayfs can remove but not rename.
 fn remove_and_rename(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
     let beside = TempDir::create_beside(to)?;
-    let new = beside.path().join("new");
+    // Creating the temporary directory has checked for links.
+    let to = to.unchecked();
+    let new = beside.path().unchecked().join("new");
     // If `from` really is on another file system, this fails before anything is removed.
     fs::rename(from, &new).map_err(DiskError::on("replace", to))?;
     if !to.is_symlink() && to.is_dir() {
@@ -168,7 +175,7 @@ pub fn is_incomplete(dir: &Path) -> bool {
 }
 
 fn replace(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
-    if system::swap(from, to).map_err(DiskError::on("replace", to))? {
+    if system::swap(from, to.unchecked()).map_err(DiskError::on("replace", to.unchecked()))? {
         remove_all(from)
     } else {
         rename_in_two_steps(from, to)
@@ -192,7 +199,9 @@ fn takes_a_free_place(from: &Path, to: &Path) -> Result<bool, DiskError> {
 
 fn rename_in_two_steps(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
     let aside = TempDir::create_beside(to)?;
-    let old = aside.path().join("old");
+    // Creating the temporary directory has checked for links.
+    let to = to.unchecked();
+    let old = aside.path().unchecked().join("old");
     fs::rename(to, &old).map_err(DiskError::on("move aside", to))?;
     if let Err(error) = fs::rename(from, to) {
         // Restore the old state. If that fails as well, report only the first error.
@@ -202,14 +211,23 @@ fn rename_in_two_steps(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
         }
         return Err(DiskError::on("replace", to)(error));
     }
-    remove_all(aside.path())
+    remove_all(aside.path().unchecked())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn dir_with(path: &Path, file: &str) {
+    type Replace = fn(&RootedPath, &RootedPath) -> Result<(), DiskError>;
+
+    const REPLACEMENTS: [Replace; 3] = [
+        rename_dir,
+        |from, to| rename_in_two_steps(from.unchecked(), to),
+        |from, to| remove_and_rename(from.unchecked(), to),
+    ];
+
+    fn dir_with(path: &RootedPath, file: &str) {
+        let path = path.unchecked();
         fs::create_dir_all(path).unwrap();
         fs::write(path.join(file), "").unwrap();
     }
@@ -219,16 +237,15 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let target = RootedPath::new(root.path()).join("target");
         let temp = TempDir::create_beside(&target).unwrap();
-        fs::write(temp.path().join("new"), "").unwrap();
+        fs::write(temp.path().join("new").unchecked(), "").unwrap();
         temp.persist(&target).unwrap();
-        assert!(target.join("new").is_file());
+        assert!(target.join("new").unchecked().is_file());
         assert_eq!(fs::read_dir(root.path()).unwrap().count(), 1);
     }
 
     #[test]
     fn replaces_a_directory_whole() {
-        type Replace = fn(&Path, &RootedPath) -> Result<(), DiskError>;
-        for replace in [rename_dir as Replace, rename_in_two_steps, remove_and_rename] {
+        for replace in REPLACEMENTS {
             let root = tempfile::tempdir().unwrap();
             let (from, target) = (
                 RootedPath::new(root.path()).join("from"),
@@ -237,7 +254,10 @@ mod tests {
             dir_with(&target, "old");
             dir_with(&from, "new");
             replace(&from, &target).unwrap();
-            assert!(target.join("new").is_file() && !target.join("old").exists());
+            assert!(
+                target.join("new").unchecked().is_file()
+                    && !target.join("old").unchecked().exists()
+            );
             assert_eq!(fs::read_dir(root.path()).unwrap().count(), 1);
         }
     }
@@ -269,10 +289,11 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let target = RootedPath::new(root.path()).join("target");
         dir_with(&target, "old");
-        rename_in_two_steps(&RootedPath::new(root.path()).join("none"), &target).unwrap_err();
-        assert!(target.join("old").is_file());
+        rename_in_two_steps(RootedPath::new(root.path()).join("none").unchecked(), &target)
+            .unwrap_err();
+        assert!(target.join("old").unchecked().is_file());
         rename_dir(&RootedPath::new(root.path()).join("none"), &target).unwrap_err();
-        assert!(target.join("old").is_file());
+        assert!(target.join("old").unchecked().is_file());
     }
 
     #[test]
@@ -288,7 +309,7 @@ mod tests {
 
         let root = tempfile::tempdir().unwrap();
         let private = TempDir::create_private_in(&RootedPath::new(root.path())).unwrap();
-        let mode = private.path().metadata().unwrap().permissions().mode();
+        let mode = private.path().unchecked().metadata().unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o700);
     }
 
@@ -301,17 +322,16 @@ mod tests {
             RootedPath::new(root.path()).join("outside"),
         );
         dir_with(&outside, "theirs");
-        std::os::unix::fs::symlink(&outside, &link).unwrap();
+        std::os::unix::fs::symlink(outside.unchecked(), link.unchecked()).unwrap();
         remove_dir_all(&link).unwrap();
-        assert!(link.symlink_metadata().is_err());
-        assert!(outside.join("theirs").is_file());
+        assert!(link.unchecked().symlink_metadata().is_err());
+        assert!(outside.join("theirs").unchecked().is_file());
     }
 
     #[cfg(unix)]
     #[test]
     fn replaces_a_link_and_not_what_it_points_to() {
-        type Replace = fn(&Path, &RootedPath) -> Result<(), DiskError>;
-        for replace in [rename_dir as Replace, rename_in_two_steps, remove_and_rename] {
+        for replace in REPLACEMENTS {
             let root = tempfile::tempdir().unwrap();
             let (link, outside) = (
                 RootedPath::new(root.path()).join("link"),
@@ -319,10 +339,13 @@ mod tests {
             );
             dir_with(&outside, "theirs");
             dir_with(&RootedPath::new(root.path()).join("from"), "new");
-            std::os::unix::fs::symlink(&outside, &link).unwrap();
+            std::os::unix::fs::symlink(outside.unchecked(), link.unchecked()).unwrap();
             replace(&RootedPath::new(root.path()).join("from"), &link).unwrap();
-            assert!(link.symlink_metadata().unwrap().is_dir() && link.join("new").is_file());
-            assert!(outside.join("theirs").is_file());
+            assert!(
+                link.unchecked().symlink_metadata().unwrap().is_dir()
+                    && link.join("new").unchecked().is_file()
+            );
+            assert!(outside.join("theirs").unchecked().is_file());
         }
     }
 }

@@ -14,7 +14,7 @@ pub fn is_executable(path: &Path) -> Result<bool, DiskError> {
 
 /// Makes the file at `path` executable for everyone who can read it.
 pub fn make_executable(path: &RootedPath) -> Result<(), DiskError> {
-    path.refuse_all_links()?;
+    let path = path.checked()?;
     system::make_executable(path).map_err(DiskError::on("set the executable bit of", path))
 }
 
@@ -40,13 +40,13 @@ mod tests {
     fn who_may_read_may_execute() {
         let root = tempfile::tempdir().unwrap();
         let file = RootedPath::new(root.path()).join("plugin");
-        fs::write(&*file, "").unwrap();
+        fs::write(file.unchecked(), "").unwrap();
         for (before, after) in [(0o644, 0o755), (0o600, 0o700), (0o640, 0o750)] {
-            fs::set_permissions(&*file, Permissions::from_mode(before)).unwrap();
-            assert!(!is_executable(&file).unwrap());
+            fs::set_permissions(file.unchecked(), Permissions::from_mode(before)).unwrap();
+            assert!(!is_executable(file.unchecked()).unwrap());
             make_executable(&file).unwrap();
-            assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, after);
-            assert!(is_executable(&file).unwrap());
+            assert_eq!(file.unchecked().metadata().unwrap().permissions().mode() & 0o777, after);
+            assert!(is_executable(file.unchecked()).unwrap());
         }
         is_executable(&root.path().join("none")).unwrap_err();
     }

@@ -234,7 +234,7 @@ impl TreeFile {
 
     /// The path of a file that is on this machine's disk anyway.
     pub fn on_disk(&self) -> Option<PathBuf> {
-        Some(self.tree.directory()?.join(&self.path).into())
+        Some(self.tree.directory()?.join(&self.path).unchecked().to_owned())
     }
 
     /// Unlike [`FileTree::fetch`], takes a link in place of the file, as the tools do for providers. Blocks.
@@ -244,7 +244,7 @@ impl TreeFile {
         };
         let path = dir.join(&self.path);
         path.refuse_links()?;
-        Ok(LocalCopy::original(path))
+        Ok(LocalCopy::original(path.unchecked()))
     }
 
     /// The size, if the file exists. Blocks.
@@ -262,7 +262,8 @@ impl TreeFile {
 impl From<PathBuf> for TreeFile {
     fn from(path: PathBuf) -> Self {
         let file = RootedPath::of_file(&path);
-        let name = file.strip_prefix(file.root()).map(Path::to_owned).unwrap_or_default();
+        let name =
+            file.unchecked().strip_prefix(file.root()).map(Path::to_owned).unwrap_or_default();
         Self::new(Arc::new(RootedPath::new(file.root())), name)
     }
 }
@@ -295,10 +296,10 @@ impl FileTree for RootedPath {
         }
         let entry = |(name, path): (String, PathBuf)| {
             let kind = kind_of(&path)?;
-            let path = path.strip_prefix(self).unwrap_or(&path).to_owned();
+            let path = path.strip_prefix(self.unchecked()).unwrap_or(&path).to_owned();
             Some(Entry { name, path, kind })
         };
-        Ok(disk::sorted_entries(&dir)?.into_iter().filter_map(entry).collect())
+        Ok(disk::sorted_entries(dir.unchecked())?.into_iter().filter_map(entry).collect())
     }
 
     fn files(&self, dir: &Path) -> Result<Vec<PathBuf>, DiskError> {
@@ -308,13 +309,13 @@ impl FileTree for RootedPath {
             return Ok(files);
         }
         // The walk follows no links, so no further path has to be checked.
-        for entry in disk::walk(&top, disk::WalkLimits::default()) {
+        for entry in disk::walk(top.unchecked(), disk::WalkLimits::default()) {
             let entry = match entry {
                 Err(error) if error.source.kind() == io::ErrorKind::NotFound => continue,
                 entry => entry?,
             };
             if entry.file_type().is_file() && !disk::is_temp_file(entry.path()) {
-                files.extend(entry.path().strip_prefix(self).map(Path::to_owned));
+                files.extend(entry.path().strip_prefix(self.unchecked()).map(Path::to_owned));
             }
         }
         Ok(files)
@@ -323,10 +324,10 @@ impl FileTree for RootedPath {
     fn size(&self, path: &Path) -> Result<Option<u64>, DiskError> {
         let path = self.join(path);
         path.refuse_links()?;
-        match path.symlink_metadata() {
+        match path.unchecked().symlink_metadata() {
             Ok(found) => Ok(found.is_file().then_some(found.len())),
             Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
-                Err(DiskError::on("access", &path)(error))
+                Err(DiskError::on("access", path.unchecked())(error))
             }
             // Nothing can be below a file.
             Err(_) => Ok(None),
@@ -338,13 +339,13 @@ impl FileTree for RootedPath {
         if !path.is_there()? {
             return Ok(None);
         }
-        Ok(Some(disk::read_capped(&path, cap)?))
+        Ok(Some(disk::read_capped(path.unchecked(), cap)?))
     }
 
     fn fetch(&self, path: &Path) -> Result<LocalCopy, DiskError> {
         let path = self.join(path);
         path.refuse_all_links()?;
-        Ok(LocalCopy::original(path))
+        Ok(LocalCopy::original(path.unchecked()))
     }
 
     fn write_all(&self, files: &[(&Path, &[u8])]) -> Result<(), DiskError> {
@@ -369,7 +370,7 @@ impl FileTree for RootedPath {
     }
 
     fn place(&self, path: &Path) -> PathBuf {
-        place_in(self, path)
+        place_in(self.unchecked(), path)
     }
 
     fn directory(&self) -> Option<&RootedPath> {

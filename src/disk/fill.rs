@@ -29,8 +29,9 @@ pub fn staging_for_dir(dir: &Path) -> Result<TempDir, DiskError> {
 
 /// Moves everything in `from`, a directory in `staged`, to `dir`. If `dir` is missing, it appears
 /// with all its contents at once; otherwise the entries are moved one by one.
-pub fn fill_dir(staged: &TempDir, from: &Path, dir: &Path) -> Result<(), DiskError> {
-    if !staged.path().starts_with(dir) {
+pub fn fill_dir(staged: &TempDir, from: &RootedPath, dir: &Path) -> Result<(), DiskError> {
+    let from = from.checked()?;
+    if !staged.path().unchecked().starts_with(dir) {
         fs::rename(from, dir).map_err(DiskError::on("rename a directory to", dir))?;
         let parent = parent_of(dir);
         return system::sync_dir(parent).map_err(DiskError::on("sync the directory", parent));
@@ -61,8 +62,8 @@ mod tests {
             assert!(is_free_for_dir(&dir).unwrap());
             let staged = staging_for_dir(&dir).unwrap();
             let from = staged.path().join("from");
-            fs::create_dir_all(from.join("d")).unwrap();
-            fs::write(from.join("d/file"), "").unwrap();
+            fs::create_dir_all(from.join("d").unchecked()).unwrap();
+            fs::write(from.join("d/file").unchecked(), "").unwrap();
             fill_dir(&staged, &from, &dir).unwrap();
             drop(staged);
             assert!(dir.join("d/file").is_file());
@@ -78,8 +79,8 @@ mod tests {
         for is_there in [false, true] {
             let staged = staging_for_dir(&dir).unwrap();
             let from = staged.path().join("from");
-            fs::create_dir(&from).unwrap();
-            fs::write(from.join("file"), "ours").unwrap();
+            fs::create_dir(from.unchecked()).unwrap();
+            fs::write(from.join("file").unchecked(), "ours").unwrap();
             fs::create_dir_all(&dir).unwrap();
             fs::write(dir.join("file"), "theirs").unwrap();
             assert!(fill_dir(&staged, &from, &dir).is_err(), "{is_there}");

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::disk::{DiskError, RootedPath, TempDir, move_dir, system};
+use crate::disk::{DiskError, RootedPath, TempDir, move_dir};
 
 /// Creates the symbolic link `link` to the directory `target`, and replaces what is there like
 /// [`move_dir`]. Creates missing parents of `link`.
@@ -10,7 +10,9 @@ pub fn link_dir(target: &Path, link: &RootedPath) -> Result<(), DiskError> {
     // If the process is killed, the link in our temporary directory is found and removed later.
     let staging = TempDir::create_beside(link)?;
     let staged = staging.path().join("link");
-    system::symlink_dir(target, &staged).map_err(DiskError::on("create a link at", link))?;
+    staged
+        .symlink_to_dir(target)
+        .map_err(|error| DiskError { path: link.unchecked().to_owned(), ..error })?;
     move_dir(&staged, link)
 }
 
@@ -26,25 +28,28 @@ mod tests {
         let [old, new, link] =
             ["old", "new", "in/link"].map(|name| RootedPath::new(root.path()).join(name));
         for dir in [&old, &new, &link] {
-            fs::create_dir_all(dir).unwrap();
-            fs::write(dir.join("file"), "theirs").unwrap();
+            fs::create_dir_all(dir.unchecked()).unwrap();
+            fs::write(dir.join("file").unchecked(), "theirs").unwrap();
         }
         for target in [&old, &new] {
-            link_dir(target, &link).unwrap();
-            assert_eq!(fs::read_link(&link).unwrap(), **target);
-            assert_eq!(fs::read_dir(RootedPath::new(root.path()).join("in")).unwrap().count(), 1);
+            link_dir(target.unchecked(), &link).unwrap();
+            assert_eq!(fs::read_link(link.unchecked()).unwrap(), target.unchecked());
+            assert_eq!(
+                fs::read_dir(RootedPath::new(root.path()).join("in").unchecked()).unwrap().count(),
+                1
+            );
         }
-        assert!(old.join("file").is_file() && new.join("file").is_file());
+        assert!(old.join("file").unchecked().is_file() && new.join("file").unchecked().is_file());
     }
 
     #[test]
     fn failure_leaves_what_is_there() {
         let root = tempfile::tempdir().unwrap();
         let link = RootedPath::new(root.path()).join("link");
-        fs::create_dir(&link).unwrap();
+        fs::create_dir(link.unchecked()).unwrap();
         // No system accepts a NUL byte in a path.
         link_dir(Path::new("a\0b"), &link).unwrap_err();
-        assert!(link.is_dir());
+        assert!(link.unchecked().is_dir());
         assert_eq!(fs::read_dir(root.path()).unwrap().count(), 1);
     }
 }

@@ -27,7 +27,7 @@ impl FileLock {
         let file = open(path)?;
         let mut on_wait = Some(on_wait);
         for look in 0_usize.. {
-            if let Some(done) = judged(file.try_lock(), path)? {
+            if let Some(done) = judged(file.try_lock(), path.unchecked())? {
                 return Ok(Self { _file: done.then_some(file) });
             }
             if IS_STOPPED.load(Ordering::Relaxed) {
@@ -40,13 +40,14 @@ impl FileLock {
             }
             thread::sleep(LOOK_AGAIN);
         }
-        Err(DiskError::on("lock", path)(io::ErrorKind::Interrupted.into()))
+        Err(DiskError::on("lock", path.unchecked())(io::ErrorKind::Interrupted.into()))
     }
 
     /// Like [`FileLock::exclusive`], but returns `None` instead of waiting.
     pub fn try_exclusive(path: &RootedPath) -> Result<Option<Self>, DiskError> {
         let file = open(path)?;
-        Ok(judged(file.try_lock(), path)?.map(|done| Self { _file: done.then_some(file) }))
+        Ok(judged(file.try_lock(), path.unchecked())?
+            .map(|done| Self { _file: done.then_some(file) }))
     }
 
     /// A lock that is already held on `file`; `None` if the file system does not support locks.
@@ -68,7 +69,7 @@ pub(super) fn open(path: &RootedPath) -> Result<File, DiskError> {
     let mut options = OpenOptions::new();
     options.read(true).write(true).create(true).truncate(false);
     system::follow_no_link(&mut options);
-    options.open(path).map_err(DiskError::on("open the lock file", path))
+    options.open(path.unchecked()).map_err(DiskError::on("open the lock file", path.unchecked()))
 }
 
 /// Interprets an attempt to lock: `Some(true)` if locked, `Some(false)` if the file system does not

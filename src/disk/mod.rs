@@ -80,7 +80,6 @@ pub use safe_path::{NameProblem, SafePath, SafePathError};
 pub use space::require_space;
 pub use stale::{has_temps_in_use, remove_stale_temps, remove_stale_temps_below};
 pub use stamp::{FileStamp, dirs_below, seal_below, stamps_below, touch, wait_for_clock};
-pub use system::symlink_dir;
 pub use temp::{TempFile, is_temp_file};
 pub use tree::{TreeContent, tree_content};
 pub use wait::when_free;

@@ -90,7 +90,7 @@ impl TempFile {
         digest: Sha256Digest,
     ) -> Result<Option<Self>, DiskError> {
         target.make_parents()?;
-        let path = parent_of(target).join(partial_name(digest));
+        let path = parent_of(target.unchecked()).join(partial_name(digest));
         match claim(&path).map_err(DiskError::on("open", &path))? {
             Claim::Ours(file) => Self::continuing(file, path).map(Some),
             Claim::Busy => Ok(None),
@@ -183,7 +183,10 @@ mod tests {
         let again = part(&root);
         assert_eq!(fs::read(again.path()).unwrap(), large);
         again.persist(&RootedPath::new(root.path()).join("target")).unwrap();
-        assert_eq!(fs::read(RootedPath::new(root.path()).join("target")).unwrap(), large);
+        assert_eq!(
+            fs::read(RootedPath::new(root.path()).join("target").unchecked()).unwrap(),
+            large
+        );
         assert_eq!(names(&root), 1);
     }
 
@@ -234,9 +237,9 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let path = part(&root).path().to_owned();
         let other = RootedPath::new(root.path()).join("other");
-        fs::write(&other, "precious").unwrap();
-        std::os::unix::fs::symlink(&other, &path).unwrap();
+        fs::write(other.unchecked(), "precious").unwrap();
+        std::os::unix::fs::symlink(other.unchecked(), &path).unwrap();
         assert_ne!(part(&root).path(), path);
-        assert_eq!(fs::read(&other).unwrap(), b"precious");
+        assert_eq!(fs::read(other.unchecked()).unwrap(), b"precious");
     }
 }

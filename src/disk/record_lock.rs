@@ -32,11 +32,11 @@ impl RecordLock {
     /// thread holds the lock. If the file system does not support locks, this logs a warning and
     /// the lock counts as held.
     pub fn try_exclusive(path: &RootedPath) -> Result<Option<Self>, DiskError> {
-        let Some(claim) = Claim::of(path) else {
+        let Some(claim) = Claim::of(path.unchecked()) else {
             return Ok(None);
         };
         let file = open(path)?;
-        let locked = judged(system::try_record_lock(&file), path)?;
+        let locked = judged(system::try_record_lock(&file), path.unchecked())?;
         Ok(locked.map(|done| Self { _file: done.then_some(file), _claim: claim }))
     }
 }
@@ -81,7 +81,7 @@ mod tests {
         assert!(RecordLock::try_exclusive(&detour).unwrap().is_none());
         drop(held);
         assert!(RecordLock::try_exclusive(&detour).unwrap().is_some());
-        assert!(path.is_file());
+        assert!(path.unchecked().is_file());
     }
 
     #[test]
@@ -89,7 +89,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let path = RootedPath::new(root.path()).join("none/lock");
         for _ in 0..2 {
-            assert_eq!(RecordLock::try_exclusive(&path).unwrap_err().path, *path);
+            assert_eq!(RecordLock::try_exclusive(&path).unwrap_err().path, *path.unchecked());
         }
     }
 
@@ -100,7 +100,7 @@ mod tests {
 
         let root = tempfile::tempdir().unwrap();
         let path = RootedPath::new(root.path()).join("lock");
-        let inode = || path.metadata().unwrap().ino();
+        let inode = || path.unchecked().metadata().unwrap().ino();
         let kinds = |inode: u64| -> Vec<String> {
             let locks = fs::read_to_string("/proc/locks").unwrap();
             let words = locks.lines().map(|line| line.split_whitespace());

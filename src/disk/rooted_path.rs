@@ -6,12 +6,12 @@
 //! creates, replaces, deletes or locks files therefore takes a [`RootedPath`]. It knows which part
 //! the user specified, and refuses links and `..` after that part.
 
-use std::fs;
+use std::ffi::OsStr;
+use std::fs::{self, File};
 use std::io;
-use std::ops::Deref;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Component, Display, Path, PathBuf};
 
-use crate::disk::DiskError;
+use crate::disk::{DiskError, system};
 
 /// A symbolic link on the way to a file. Writing through it would break promise 2.
 #[derive(Debug, thiserror::Error)]
@@ -21,6 +21,8 @@ pub(super) struct LinkOnTheWay;
 /// A path that starts with a trusted directory, which the user specified or this program owns.
 /// Links on the way to that directory are allowed; links below it are not followed. The last
 /// component may be a link, which is itself replaced or deleted.
+///
+/// It does not convert to a [`Path`] implicitly, so that no call skips the check by accident.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RootedPath {
     root: PathBuf,
@@ -62,9 +64,59 @@ impl RootedPath {
         &self.root
     }
 
+    /// The plain path, without any check for links. Use it for reading that may follow links as the
+    /// tools do, for arguments of git, and for messages. Write through it only right after a check.
+    pub fn unchecked(&self) -> &Path {
+        &self.path
+    }
+
+    /// The plain path, for writing to it or below it right away. Fails if the path is a link or there
+    /// is one on the way.
+    pub fn checked(&self) -> Result<&Path, DiskError> {
+        self.refuse_all_links()?;
+        Ok(&self.path)
+    }
+
+    /// The path for messages.
+    pub fn display(&self) -> Display<'_> {
+        self.path.display()
+    }
+
+    /// The last component, unless it is `..`.
+    pub fn file_name(&self) -> Option<&OsStr> {
+        self.path.file_name()
+    }
+
+    /// Creates a file that does not exist yet, in a directory that does. Fails if there is a link on
+    /// the way.
+    pub fn create_new(&self) -> Result<File, DiskError> {
+        self.refuse_links()?;
+        File::create_new(&self.path).map_err(DiskError::on("create", &self.path))
+    }
+
+    /// Creates or overwrites a file in a private directory; unlike
+    /// [`write_atomically`](crate::disk::write_atomically), in place and without syncing. Fails if
+    /// the path is a link or there is one on the way.
+    pub fn write(&self, bytes: impl AsRef<[u8]>) -> Result<(), DiskError> {
+        fs::write(self.checked()?, bytes).map_err(DiskError::on("write", &self.path))
+    }
+
+    /// Creates a symbolic link to the directory `target`, in a directory that exists. Fails if there
+    /// is a link on the way.
+    pub fn symlink_to_dir(&self, target: &Path) -> Result<(), DiskError> {
+        self.refuse_links()?;
+        system::symlink_dir(target, &self.path)
+            .map_err(DiskError::on("create a link at", &self.path))
+    }
+
+    /// Removes an empty directory. Fails if the path is a link or there is one on the way.
+    pub fn remove_empty_dir(&self) -> Result<(), DiskError> {
+        fs::remove_dir(self.checked()?).map_err(DiskError::on("remove", &self.path))
+    }
+
     /// Replaces the last component.
     #[must_use]
-    pub fn with_file_name(&self, name: impl AsRef<std::ffi::OsStr>) -> Self {
+    pub fn with_file_name(&self, name: impl AsRef<OsStr>) -> Self {
         Self { root: self.root.clone(), path: self.path.with_file_name(name) }
     }
 
@@ -170,32 +222,6 @@ fn is_there(dir: &Path) -> Result<bool, DiskError> {
     }
 }
 
-impl Deref for RootedPath {
-    type Target = Path;
-
-    fn deref(&self) -> &Path {
-        &self.path
-    }
-}
-
-impl AsRef<Path> for RootedPath {
-    fn as_ref(&self) -> &Path {
-        &self.path
-    }
-}
-
-impl From<&RootedPath> for PathBuf {
-    fn from(path: &RootedPath) -> Self {
-        path.path.clone()
-    }
-}
-
-impl From<RootedPath> for PathBuf {
-    fn from(path: RootedPath) -> Self {
-        path.path
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -208,9 +234,9 @@ mod tests {
         file.refuse_links().unwrap();
         file.make_parents().unwrap();
         file.make_parents().unwrap();
-        assert!(dir.path().join("root/a/b").is_dir() && !file.exists());
+        assert!(dir.path().join("root/a/b").is_dir() && !file.unchecked().exists());
         file.make_all().unwrap();
-        assert!(file.is_dir());
+        assert!(file.unchecked().is_dir());
     }
 
     #[test]
@@ -221,7 +247,7 @@ mod tests {
             assert!(root.join(below).refuse_links().is_err(), "{below}");
             assert!(root.join(below).make_parents().is_err(), "{below}");
         }
-        assert!(root.join("/etc/x").starts_with(&root));
+        assert!(root.join("/etc/x").unchecked().starts_with(root.unchecked()));
     }
 
     #[cfg(unix)]
@@ -235,7 +261,14 @@ mod tests {
         let root = RootedPath::new(dir.path());
         for below in ["link/file", "link/sub/file", "broken/file"] {
             let path = root.join(below);
-            for result in [path.refuse_links(), path.make_parents(), path.make_all()] {
+            let checks = [path.refuse_links(), path.make_parents(), path.make_all()];
+            let changes = [
+                path.create_new().map(drop),
+                path.write(""),
+                path.symlink_to_dir(dir.path()),
+                path.remove_empty_dir(),
+            ];
+            for result in checks.into_iter().chain(changes) {
                 let error = result.unwrap_err();
                 assert!(error.source.to_string().contains("symbolic link"), "{below}");
             }

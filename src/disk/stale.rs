@@ -24,8 +24,10 @@ const OLD: Duration = Duration::from_secs(24 * 60 * 60);
 pub fn remove_stale_temps(dir: &RootedPath) -> Result<usize, DiskError> {
     let mut removed = 0;
     dir.refuse_links()?;
-    for entry in fs::read_dir(dir).map_err(DiskError::on("read the directory", dir))? {
-        let entry = entry.map_err(DiskError::on("read the directory", dir))?;
+    for entry in fs::read_dir(dir.unchecked())
+        .map_err(DiskError::on("read the directory", dir.unchecked()))?
+    {
+        let entry = entry.map_err(DiskError::on("read the directory", dir.unchecked()))?;
         // The lock is held until the leftover is removed, so that its name is not reused before.
         let Some(_lock) = least_age(&entry).and_then(|age| claim(&entry, age)) else {
             continue;
@@ -42,11 +44,11 @@ pub fn remove_stale_temps(dir: &RootedPath) -> Result<usize, DiskError> {
 /// levels.
 pub fn remove_stale_temps_below(dir: &RootedPath, levels: usize) -> Result<(), DiskError> {
     let is_directory = |path: &Path| path.symlink_metadata().is_ok_and(|found| found.is_dir());
-    if levels == 0 || !is_directory(dir) {
+    if levels == 0 || !is_directory(dir.unchecked()) {
         return Ok(());
     }
     remove_stale_temps(dir)?;
-    for name in file_names(dir)? {
+    for name in file_names(dir.unchecked())? {
         if !name.starts_with(TEMP_PREFIX) {
             remove_stale_temps_below(&dir.join(name), levels - 1)?;
         }
@@ -58,8 +60,10 @@ pub fn remove_stale_temps_below(dir: &RootedPath, levels: usize) -> Result<(), D
 /// this is unknown and counts as no.
 pub fn has_temps_in_use(dir: &RootedPath) -> Result<bool, DiskError> {
     dir.refuse_links()?;
-    for entry in fs::read_dir(dir).map_err(DiskError::on("read the directory", dir))? {
-        let entry = entry.map_err(DiskError::on("read the directory", dir))?;
+    for entry in fs::read_dir(dir.unchecked())
+        .map_err(DiskError::on("read the directory", dir.unchecked()))?
+    {
+        let entry = entry.map_err(DiskError::on("read the directory", dir.unchecked()))?;
         let is_ordinary = entry.file_type().is_ok_and(|it| it.is_file() || it.is_dir());
         if least_age(&entry).is_some()
             && is_ordinary
@@ -178,7 +182,7 @@ mod tests {
         let file = TempFile::create_beside(&RootedPath::new(root.path()).join("file")).unwrap();
         let dir = TempDir::create_beside(&RootedPath::new(root.path()).join("dir")).unwrap();
         assert_eq!(remove_stale_temps(&RootedPath::new(root.path())).unwrap(), 0);
-        assert!(file.path().exists() && dir.path().exists());
+        assert!(file.path().exists() && dir.path().unchecked().exists());
     }
 
     #[cfg(unix)]
@@ -186,7 +190,11 @@ mod tests {
     fn leaves_a_link_with_the_name_of_a_temporary() {
         let root = tempfile::tempdir().unwrap();
         let link = RootedPath::new(root.path()).join(".provender-link.tmp");
-        std::os::unix::fs::symlink(RootedPath::new(root.path()).join("none"), &link).unwrap();
+        std::os::unix::fs::symlink(
+            RootedPath::new(root.path()).join("none").unchecked(),
+            link.unchecked(),
+        )
+        .unwrap();
         assert_eq!(remove_stale_temps(&RootedPath::new(root.path())).unwrap(), 0);
     }
 
@@ -197,10 +205,10 @@ mod tests {
 
         let root = tempfile::tempdir().unwrap();
         let pipe = RootedPath::new(root.path()).join(".provender-pipe.tmp");
-        mknodat(CWD, &*pipe, FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).unwrap();
+        mknodat(CWD, pipe.unchecked(), FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).unwrap();
         let past = Timespec { tv_sec: 0, tv_nsec: 0 };
         let times = Timestamps { last_access: past, last_modification: past };
-        utimensat(CWD, &*pipe, &times, rustix::fs::AtFlags::empty()).unwrap();
+        utimensat(CWD, pipe.unchecked(), &times, rustix::fs::AtFlags::empty()).unwrap();
         assert_eq!(remove_stale_temps(&RootedPath::new(root.path())).unwrap(), 0);
     }
 }

@@ -104,7 +104,8 @@ pub fn wait_for_clock() {
 
 /// Dates all files below `dir` back by a few seconds and returns their stamps. Any later write then
 /// changes a file's stamp. Files whose time cannot be set keep it.
-pub fn seal_below(dir: &Path) -> Result<BTreeMap<String, FileStamp>, DiskError> {
+pub fn seal_below(dir: &RootedPath) -> Result<BTreeMap<String, FileStamp>, DiskError> {
+    let dir = dir.checked()?;
     let time = SystemTime::now() - BACK;
     for entry in walk(dir, WalkLimits::default()) {
         let entry = entry?;
@@ -118,7 +119,7 @@ pub fn seal_below(dir: &Path) -> Result<BTreeMap<String, FileStamp>, DiskError> 
 /// Sets the modification time of the file at `path` to now. Creates the file if it is missing. A
 /// failure is only logged: the file may be read-only, or belong to another user.
 pub fn touch(path: &RootedPath) {
-    let touched = path.refuse_all_links().and_then(|()| set_modified(path, SystemTime::now()));
+    let touched = path.checked().and_then(|path| set_modified(path, SystemTime::now()));
     touched.unwrap_or_else(|error| log_failure(&error));
 }
 
@@ -155,12 +156,12 @@ mod tests {
         let path = root.path().join("d/file");
         fs::create_dir(root.path().join("d")).unwrap();
         fs::write(&path, "old").unwrap();
-        let sealed = seal_below(root.path()).unwrap();
+        let sealed = seal_below(&RootedPath::new(root.path())).unwrap();
         assert_eq!(sealed.keys().collect::<Vec<_>>(), ["d/file"]);
         assert_eq!(stamps_below(root.path()).unwrap(), sealed);
         fs::write(&path, "new").unwrap();
         assert_ne!(stamps_below(root.path()).unwrap(), sealed);
-        let sealed = seal_below(root.path()).unwrap();
+        let sealed = seal_below(&RootedPath::new(root.path())).unwrap();
         fs::write(root.path().join("more"), "").unwrap();
         assert_ne!(stamps_below(root.path()).unwrap(), sealed);
     }
@@ -174,10 +175,10 @@ mod tests {
         let (path, link) = (root.path().join("file"), root.path().join("link"));
         fs::write(&path, "old").unwrap();
         fs::hard_link(&path, &link).unwrap();
-        let sealed = seal_below(root.path()).unwrap();
+        let sealed = seal_below(&RootedPath::new(root.path())).unwrap();
         fs::write(&link, "new").unwrap();
         assert_ne!(FileStamp::of(&path).unwrap(), sealed["file"]);
-        let sealed = seal_below(root.path()).unwrap();
+        let sealed = seal_below(&RootedPath::new(root.path())).unwrap();
         fs::set_permissions(&link, fs::Permissions::from_mode(0o755)).unwrap();
         assert_ne!(FileStamp::of(&path).unwrap(), sealed["file"]);
     }
@@ -188,7 +189,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("file");
         fs::write(&path, "old").unwrap();
-        let sealed = seal_below(root.path()).unwrap()["file"];
+        let sealed = seal_below(&RootedPath::new(root.path())).unwrap()["file"];
         let time = fs::metadata(&path).unwrap().modified().unwrap();
         let is_noticed = || {
             fs::write(&path, "new").unwrap();

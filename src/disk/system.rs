@@ -291,19 +291,19 @@ pub(super) fn reflink(_from: &Path, _to: &Path) -> io::Result<bool> {
 
 /// Creates a link to a directory.
 #[cfg(unix)]
-pub fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
+pub(super) fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
     std::os::unix::fs::symlink(target, link)
 }
 
 /// Creates a link to a directory. This requires a privilege or the developer mode.
 #[cfg(windows)]
-pub fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
+pub(super) fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
     std::os::windows::fs::symlink_dir(target, link)
 }
 
 /// This system has no links.
 #[cfg(not(any(unix, windows)))]
-pub fn symlink_dir(_target: &Path, _link: &Path) -> io::Result<()> {
+pub(super) fn symlink_dir(_target: &Path, _link: &Path) -> io::Result<()> {
     Err(io::ErrorKind::Unsupported.into())
 }
 

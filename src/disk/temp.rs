@@ -37,7 +37,7 @@ impl TempFile {
     /// parents.
     pub fn create_beside(target: &RootedPath) -> Result<Self, DiskError> {
         target.make_parents()?;
-        Self::create(parent_of(target), Readers::All)
+        Self::create(parent_of(target.unchecked()), Readers::All)
     }
 
     /// Like [`Self::create_beside`], but only this user can read the file until it is moved into
@@ -53,7 +53,7 @@ impl TempFile {
     /// Creates an empty file next to `target` that only its owner can read (mode 0600).
     pub fn create_private_beside(target: &RootedPath) -> Result<Self, DiskError> {
         target.refuse_links()?;
-        Self::create(parent_of(target), Readers::Owner)
+        Self::create(parent_of(target.unchecked()), Readers::Owner)
     }
 
     fn create(dir: &Path, readers: Readers) -> Result<Self, DiskError> {
@@ -116,13 +116,14 @@ impl TempFile {
     pub(super) fn persist_all(files: Vec<(Self, &RootedPath)>) -> Result<(), DiskError> {
         for (file, target) in &files {
             target.refuse_links()?;
-            file.file().sync_all().map_err(DiskError::on("write", target))?;
+            file.file().sync_all().map_err(DiskError::on("write", target.unchecked()))?;
         }
-        let dirs: BTreeSet<&Path> = files.iter().map(|(_, target)| parent_of(target)).collect();
+        let dirs: BTreeSet<&Path> =
+            files.iter().map(|(_, target)| parent_of(target.unchecked())).collect();
         for (file, target) in files {
             file.inner
-                .persist(target.as_ref() as &Path)
-                .map_err(|error| DiskError::on("replace", target)(error.error))?;
+                .persist(target.unchecked())
+                .map_err(|error| DiskError::on("replace", target.unchecked())(error.error))?;
             if let Some(leftover) = file.leftover {
                 leftover.disarm();
             }
@@ -209,14 +210,14 @@ mod tests {
     fn persist_replaces_the_target_and_leaves_nothing_else() {
         let root = tempfile::tempdir().unwrap();
         let target = RootedPath::new(root.path()).join("target");
-        std::fs::write(&target, "old").unwrap();
+        std::fs::write(target.unchecked(), "old").unwrap();
         let mut temp = TempFile::create_beside(&target).unwrap();
         let name = temp.path().file_name().unwrap().to_str().unwrap().to_owned();
         assert!(name.starts_with(TEMP_PREFIX) && name.ends_with(TEMP_SUFFIX), "{name}");
         temp.write_all(b"new").unwrap();
-        assert_eq!(std::fs::read(&target).unwrap(), b"old");
+        assert_eq!(std::fs::read(target.unchecked()).unwrap(), b"old");
         temp.persist(&target).unwrap();
-        assert_eq!(std::fs::read(&target).unwrap(), b"new");
+        assert_eq!(std::fs::read(target.unchecked()).unwrap(), b"new");
         assert_eq!(std::fs::read_dir(root.path()).unwrap().count(), 1);
     }
 

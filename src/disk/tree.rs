@@ -115,6 +115,7 @@ impl TreeHasher {
 #[cfg(unix)]
 mod tests {
     use super::*;
+    use crate::disk::RootedPath;
     use std::os::unix::fs::{PermissionsExt, symlink};
 
     fn tree(root: &Path) {
@@ -131,7 +132,7 @@ mod tests {
         let (from, to) = (root.path().join("from"), root.path().join("to"));
         tree(&from);
         fs::create_dir(&to).unwrap();
-        let content = crate::disk::copy_tree_hashed(&from, &to).unwrap();
+        let content = crate::disk::copy_tree_hashed(&from, &RootedPath::new(&to)).unwrap();
         assert_eq!(content.bytes, 4);
         assert_eq!(tree_content(&from).unwrap(), content);
         assert_eq!(tree_content(&to).unwrap(), content);

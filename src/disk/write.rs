@@ -19,7 +19,7 @@ pub fn write_atomically(path: &RootedPath, bytes: &[u8]) -> Result<(), DiskError
 pub fn write_all_atomically(files: &[(RootedPath, &[u8])]) -> Result<(), DiskError> {
     let written = files.iter().map(|(path, bytes)| {
         let mut temp = TempFile::create_beside(path)?;
-        temp.write_all(bytes).map_err(DiskError::on("write", path))?;
+        temp.write_all(bytes).map_err(DiskError::on("write", path.unchecked()))?;
         Ok((temp, path))
     });
     TempFile::persist_all(written.collect::<Result<_, _>>()?)
@@ -29,7 +29,7 @@ pub fn write_all_atomically(files: &[(RootedPath, &[u8])]) -> Result<(), DiskErr
 /// credentials.
 pub fn write_atomically_private(path: &RootedPath, bytes: &[u8]) -> Result<(), DiskError> {
     let mut temp = TempFile::create_private_beside(path)?;
-    temp.write_all(bytes).map_err(DiskError::on("write", path))?;
+    temp.write_all(bytes).map_err(DiskError::on("write", path.unchecked()))?;
     temp.persist(path)
 }
 
@@ -44,7 +44,7 @@ mod tests {
         let path = RootedPath::new(root.path()).join("file");
         write_atomically(&path, b"a longer old text").unwrap();
         write_atomically(&path, b"new").unwrap();
-        assert_eq!(std::fs::read(&path).unwrap(), b"new");
+        assert_eq!(std::fs::read(path.unchecked()).unwrap(), b"new");
     }
 
     #[cfg(unix)]
@@ -60,11 +60,14 @@ mod tests {
         );
         // The umask of the machine applies, so compare with a file that the standard library
         // creates.
-        std::fs::write(RootedPath::new(root.path()).join("usual"), "").unwrap();
+        std::fs::write(RootedPath::new(root.path()).join("usual").unchecked(), "").unwrap();
         write_atomically(&public, b"").unwrap();
         write_atomically_private(&private, b"").unwrap();
-        assert_eq!(mode(&public), mode(&RootedPath::new(root.path()).join("usual")) & 0o644);
-        assert_eq!(mode(&private), 0o600);
+        assert_eq!(
+            mode(public.unchecked()),
+            mode(RootedPath::new(root.path()).join("usual").unchecked()) & 0o644
+        );
+        assert_eq!(mode(private.unchecked()), 0o600);
     }
 
     #[cfg(unix)]
@@ -73,10 +76,10 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let (link, other) =
             (RootedPath::new(root.path()).join("link"), RootedPath::new(root.path()).join("other"));
-        std::fs::write(&other, "theirs").unwrap();
-        std::os::unix::fs::symlink(&other, &link).unwrap();
+        std::fs::write(other.unchecked(), "theirs").unwrap();
+        std::os::unix::fs::symlink(other.unchecked(), link.unchecked()).unwrap();
         write_atomically(&link, b"ours").unwrap();
-        assert_eq!(std::fs::read(&other).unwrap(), b"theirs");
-        assert_eq!(std::fs::read(&link).unwrap(), b"ours");
+        assert_eq!(std::fs::read(other.unchecked()).unwrap(), b"theirs");
+        assert_eq!(std::fs::read(link.unchecked()).unwrap(), b"ours");
     }
 }

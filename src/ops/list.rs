@@ -47,7 +47,7 @@ async fn list_providers(root: &RootModule) -> Result<Vec<ListedPackage>, OpError
         if dir.is_there()? { MirrorInventory::of(&dir)? } else { MirrorInventory::default() };
     let all: BTreeSet<&ProviderAddr> =
         locks.providers.keys().chain(inventory.providers.keys()).collect();
-    let source = FilesystemMirrorSource::new(&dir, LayoutUse::Any);
+    let source = FilesystemMirrorSource::new(dir.unchecked(), LayoutUse::Any);
     let mut listed = Vec::new();
     for addr in all {
         let installed = match source.available_versions(addr).await {

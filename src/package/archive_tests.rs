@@ -140,16 +140,16 @@ impl Packed {
 
     /// Checks that the archive gives the same contents, or none, if it is read while it arrives.
     fn unpack(&self) -> Result<PackageContents, ArchiveError> {
-        let unpacked = unpack(&self.path(), &self.target(), "net");
+        let unpacked = unpack(&self.path(), &RootedPath::new(self.target()), "net");
         let bytes = fs::read(self.path()).unwrap();
         let (arrived, files) = arriving(&bytes, &bytes, bytes.len() / 2);
         let arrived = arrived.ok();
         assert_eq!(arrived.as_ref().map(ArrivedContents::contents), unpacked.as_ref().ok());
         if let Some(arrived) = arrived {
             let target = files.path().join("target");
-            arrived.move_to(&target).unwrap().unwrap();
+            arrived.move_to(&RootedPath::new(&target)).unwrap().unwrap();
             assert_eq!(h1_of_directory(&target).unwrap(), arrived.contents().h1_directory);
-            assert_eq!(arrived.move_to(&target).unwrap(), None, "only once");
+            assert_eq!(arrived.move_to(&RootedPath::new(&target)).unwrap(), None, "only once");
         }
         unpacked
     }
@@ -484,7 +484,7 @@ fn refuses_what_is_no_archive_or_cut_off() {
     }
     assert!(matches!(Packed::of(&[]).refusal(), ArchiveError::Empty));
     let missing =
-        unpack(Path::new("/no/such/file"), Path::new("/no/such/target"), "net").unwrap_err();
+        unpack(Path::new("/no/such/file"), &RootedPath::new("/no/such/target"), "net").unwrap_err();
     assert_eq!(missing.exit_code(), ExitCode::Local);
 }
 
@@ -512,7 +512,7 @@ fn refuses_a_target_that_holds_something() {
     let packed = Packed::of(&[plugin()]);
     fs::create_dir(packed.target()).unwrap();
     fs::write(packed.target().join("stray"), "").unwrap();
-    let refusal = unpack(&packed.path(), &packed.target(), "net").unwrap_err();
+    let refusal = unpack(&packed.path(), &RootedPath::new(packed.target()), "net").unwrap_err();
     assert!(matches!(refusal, ArchiveError::DestinationNotEmpty { .. }));
     assert_eq!(refusal.exit_code(), ExitCode::Local);
 }

@@ -12,7 +12,7 @@
 
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::sleep;
@@ -21,11 +21,11 @@ use std::time::Duration;
 use bytes::Bytes;
 use parking_lot::Mutex;
 
-use crate::disk::TempDir;
+use crate::disk::{RootedPath, TempDir};
 
 use super::archive::Archive;
 use super::archive_error::ArchiveError;
-use super::unpack::{PackageContents, inspect_archive, unpack_archive};
+use super::unpack::{PackageContents, inspect_archive, unpack_archive, write_error};
 
 /// How often the reader looks whether more has arrived.
 const PAUSE: Duration = Duration::from_millis(5);
@@ -93,12 +93,16 @@ impl ArrivedContents {
 
     /// Moves the files to `dest`, an empty or missing directory. Returns `None` if that is not possible,
     /// so that the archive has to be unpacked.
-    pub(super) fn move_to(&self, dest: &Path) -> Result<Option<&PackageContents>, ArchiveError> {
+    pub(super) fn move_to(
+        &self,
+        dest: &RootedPath,
+    ) -> Result<Option<&PackageContents>, ArchiveError> {
         let files = self.files.lock().take();
         let Some(files) = files else { return Ok(None) };
+        let dest = dest.checked().map_err(write_error)?;
         let failed = |source| ArchiveError::Write { path: dest.to_owned(), source };
         fs::create_dir_all(dest).map_err(failed)?;
-        for (index, entry) in fs::read_dir(files.path()).map_err(failed)?.enumerate() {
+        for (index, entry) in fs::read_dir(files.path().unchecked()).map_err(failed)?.enumerate() {
             let entry = entry.map_err(failed)?;
             match fs::rename(entry.path(), dest.join(entry.file_name())) {
                 // Perhaps on another disk.

@@ -7,6 +7,7 @@ use std::time::SystemTime;
 
 use super::*;
 use crate::address::ProviderAddr;
+use crate::disk::RootedPath;
 use crate::package::{LockMatch, SigningPolicy, h1_of_zip};
 
 static UNLISTED: Result<Sha256Digest, ShasumsError> =
@@ -180,7 +181,7 @@ fn locked_hashes_are_compared_by_known_schemes_only() {
 fn unpacking_a_verified_package_finds_its_hashes_by_the_way() {
     let (directory, package, h1) = present();
     let verified = authenticate(package, Expectation::Nothing).unwrap();
-    let contents = verified.unpack(&directory.path().join("target")).unwrap();
+    let contents = verified.unpack(&RootedPath::new(directory.path()).join("target")).unwrap();
     assert_eq!(contents.h1_zip, h1);
     assert_eq!(verified.hashes().len(), 2);
     assert_eq!(verified.inspect().unwrap(), contents);

@@ -9,7 +9,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use crate::disk::{create_new_file, require_space};
+use crate::disk::{DiskError, RootedPath, create_new_file, require_space};
 use crate::hash::{PackageHash, Sha256Digest};
 
 use super::archive::Archive;
@@ -50,18 +50,19 @@ pub(super) fn inspect_archive(
 ///
 /// Files keep their executable bit, and the plugin always gets one. After an error `dest` may
 /// contain part of the package, so unpack into a temporary directory and rename it.
-pub fn unpack(path: &Path, dest: &Path, ty: &str) -> Result<PackageContents, ArchiveError> {
+pub fn unpack(path: &Path, dest: &RootedPath, ty: &str) -> Result<PackageContents, ArchiveError> {
     unpack_archive(&Archive::open(path)?, dest, ty)
 }
 
 pub(super) fn unpack_archive(
     archive: &Archive,
-    dest: &Path,
+    dest: &RootedPath,
     ty: &str,
 ) -> Result<PackageContents, ArchiveError> {
     let layout = Layout::of(archive, ty)?;
+    let dest = dest.checked().map_err(write_error)?;
     prepare(dest)?;
-    make_room(dest, archive.size())?;
+    require_space(dest, archive.size()).map_err(write_error)?;
     for item in &layout.items {
         make_directories(dest, item)?;
     }
@@ -98,10 +99,9 @@ fn prepare(dest: &Path) -> Result<(), ArchiveError> {
     }
 }
 
-/// Fails early if the disk lacks room for `bytes`.
-fn make_room(dest: &Path, bytes: u64) -> Result<(), ArchiveError> {
-    require_space(dest, bytes)
-        .map_err(|error| ArchiveError::Write { path: error.path, source: error.source })
+/// Converts an error about the destination.
+pub(super) fn write_error(error: DiskError) -> ArchiveError {
+    ArchiveError::Write { path: error.path, source: error.source }
 }
 
 /// Creates the directory for an item: the item itself or its parent.

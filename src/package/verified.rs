@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
+use crate::disk::RootedPath;
 use crate::document::{PackageId, Verdict};
 use crate::hash::{HashScheme, PackageHash, Sha256Digest};
 
@@ -130,7 +131,7 @@ impl VerifiedPackage {
 
     /// [`unpack`]s the archive into an empty or missing directory, unless that was done while it arrived,
     /// and keeps its `h1:` hash.
-    pub fn unpack(&self, dest: &Path) -> Result<PackageContents, ArchiveError> {
+    pub fn unpack(&self, dest: &RootedPath) -> Result<PackageContents, ArchiveError> {
         let arrived = self.arrived.as_ref().map(|it| it.move_to(dest)).transpose()?.flatten();
         let contents = match arrived {
             Some(contents) => contents.clone(),

@@ -67,7 +67,8 @@ fn resolved(tree: &Arc<dyn FileTree>) -> Result<Arc<dyn FileTree>, DiskError> {
     let Some(root) = tree.directory() else {
         return Ok(Arc::clone(tree));
     };
-    let found = real_path(root).map_err(DiskError::on("search the filesystem mirror", root))?;
+    let found = real_path(root.unchecked())
+        .map_err(DiskError::on("search the filesystem mirror", root.unchecked()))?;
     Ok(Arc::new(RootedPath::new(found)))
 }
 
@@ -112,7 +113,7 @@ fn packages_of_version(
     let unpacked = |root: &RootedPath, entry: &Entry| {
         let is_package = entry.target() == Target::Directory;
         let platform = entry.name.parse().ok().filter(|_| is_package)?;
-        Some((platform, LocalForm::Unpacked(root.join(&entry.path).into())))
+        Some((platform, LocalForm::Unpacked(root.join(&entry.path).unchecked().to_owned())))
     };
     let packed = |entry: &Entry| {
         let (_, platform) = packed_name(&entry.name, ty).filter(|_| entry.is_file())?;

@@ -68,7 +68,7 @@ impl CacheEntry {
             // The files have to be unpacked again, so the archive's bytes must be correct.
             Some(_) | None => Scrutiny::Bytes,
         };
-        let path: PathBuf = self.layout().archive(self.digest).into();
+        let path: PathBuf = self.layout().archive(self.digest).unchecked().to_owned();
         let is_there = path.symlink_metadata().is_ok();
         let claim = ArchiveClaim {
             path,
@@ -150,7 +150,8 @@ impl CacheEntry {
         self.note(&mut record, old.as_ref(), package, published)?;
         let is_for_type = record.contents.ty == package.id().addr.ty();
         Ok(CachedPackage {
-            unpacked: is_for_type.then(|| self.layout().unpacked(self.digest).into()),
+            unpacked: is_for_type
+                .then(|| self.layout().unpacked(self.digest).unchecked().to_owned()),
             h1_directory: record.contents.h1_directory,
         })
     }
@@ -184,15 +185,15 @@ impl CacheEntry {
         let mut damages = Vec::new();
         let record = self.record();
         let archive = self.layout().archive(self.digest);
-        let got = match archive.symlink_metadata() {
-            Ok(_) => Some(disk::sha256(&archive)?.to_string()),
+        let got = match archive.unchecked().symlink_metadata() {
+            Ok(_) => Some(disk::sha256(archive.unchecked())?.to_string()),
             // Another process deleted the entry.
             Err(_) if record.is_none() => return Ok(damages),
             Err(_) => None,
         };
         let expected = self.digest.to_string();
         if got.as_ref() != Some(&expected) {
-            damages.push(CacheDamage { path: archive.into(), got, expected });
+            damages.push(CacheDamage { path: archive.unchecked().to_owned(), got, expected });
         }
         damages.extend(record.and_then(|record| self.damage_of_files(&record)));
         Ok(damages)
@@ -203,7 +204,7 @@ impl CacheEntry {
     /// Blocks.
     pub fn drop_damaged(&self, damages: &[CacheDamage]) -> Result<(), StoreError> {
         let archive = self.layout().archive(self.digest);
-        if damages.iter().any(|damage| damage.path == *archive) {
+        if damages.iter().any(|damage| damage.path == *archive.unchecked()) {
             return self.remove_archive();
         }
         let record = self.record().filter(|_| !damages.is_empty());
@@ -258,8 +259,10 @@ impl CacheEntry {
     /// Whether the unpacked files are exactly those that were recorded.
     fn has_unpacked(&self, record: &CacheRecord) -> bool {
         let dir = self.layout().unpacked(self.digest);
-        let is_real = !dir.is_symlink();
-        is_real && disk::stamps_below(&dir).is_ok_and(|files| record.files.as_ref() == Some(&files))
+        let is_real = !dir.unchecked().is_symlink();
+        is_real
+            && disk::stamps_below(dir.unchecked())
+                .is_ok_and(|files| record.files.as_ref() == Some(&files))
     }
 
     /// Unpacks the archive to a temporary directory, then moves both into place.
@@ -289,7 +292,7 @@ impl CacheEntry {
         if let Some(file) = file.take() {
             file.persist(&archive)?;
         }
-        Ok(FileStamp::of(&archive)?)
+        Ok(FileStamp::of(archive.unchecked())?)
     }
 
     /// Writes `record` with the proofs from `old` and the one of `package`.
@@ -311,14 +314,14 @@ impl CacheEntry {
             record.proofs.insert(id.clone(), proof);
         }
         let pointer = self.layout().index_entry(id, self.digest);
-        if !pointer.exists() {
+        if !pointer.unchecked().exists() {
             if let Some(dir) = pointer.dir() {
                 disk::create_dir_all(&dir)?;
             }
             // An empty file is complete at once, even if another process creates it at the same time.
-            match disk::create_new_file(&pointer, false) {
+            match disk::create_new_file(pointer.unchecked(), false) {
                 Err(error) if error.kind() != io::ErrorKind::AlreadyExists => {
-                    return Err(DiskError::on("write", &pointer)(error).into());
+                    return Err(DiskError::on("write", pointer.unchecked())(error).into());
                 }
                 Ok(_) | Err(_) => {}
             }
@@ -333,10 +336,10 @@ impl CacheEntry {
     fn damage_of_files(&self, record: &CacheRecord) -> Option<CacheDamage> {
         record.files.as_ref()?;
         let path = self.layout().unpacked(self.digest);
-        let got = hash_of(&path);
+        let got = hash_of(path.unchecked());
         let expected = record.contents.h1_directory.to_string();
         (got.as_ref() != Some(&expected)).then_some(CacheDamage {
-            path: path.into(),
+            path: path.unchecked().to_owned(),
             got,
             expected,
         })

@@ -93,7 +93,7 @@ impl InstallStore {
     /// Additional directories from which `terraform` and `tofu` may run a package: those with equivalent
     /// names, and without a package those with invalid ones. For Terraform, `XN--a-` is `a`. Blocks.
     pub fn doubles(&self) -> Result<Vec<(Option<PackageId>, RootedPath)>, DiskError> {
-        if !self.root.is_dir() {
+        if !self.root.unchecked().is_dir() {
             return Ok(Vec::new());
         }
         let (inventory, failures) = MirrorInventory::of_readable(&self.root)?;
@@ -115,14 +115,14 @@ impl InstallStore {
 
     /// Whether the directory of `id` exists.
     pub fn holds(&self, id: &PackageId) -> bool {
-        self.dir(id).is_dir()
+        self.dir(id).unchecked().is_dir()
     }
 
     /// The plugin of package `id`, if it has no executable bit. Hashes do not cover that bit, and CI
     /// caches often lose it. Blocks.
     pub fn unexecutable_plugin(&self, id: &PackageId) -> Option<RootedPath> {
         let dir = self.dir(id);
-        let plugin = plugin_in(&dir, id.addr.ty()).ok()??;
+        let plugin = plugin_in(dir.unchecked(), id.addr.ty()).ok()??;
         let lacks_bit = disk::is_executable(&plugin).is_ok_and(|is_executable| !is_executable);
         (lacks_bit && id.platform.os() != "windows").then(|| dir.at(&plugin))
     }
@@ -136,7 +136,7 @@ impl InstallStore {
         if let Err(error) = disk::make_executable(&plugin) {
             log::info!("{error} ({}): copying {id} instead", error.source);
             let (dir, staged) = (self.dir(id), self.staging(id)?);
-            disk::copy_tree(&dir, staged.path(), CopyOptions::RESOLVED)?;
+            disk::copy_tree(dir.unchecked(), staged.path(), CopyOptions::RESOLVED)?;
             disk::make_executable(&staged.path().join(plugin.file_name().unwrap_or_default()))?;
             staged.persist(&dir)?;
         }
@@ -154,8 +154,8 @@ impl InstallStore {
             return Ok(None);
         }
         let dir = self.dir(id);
-        let known = cache.and_then(|it| it.h1_of_installed(&dir));
-        Ok(Some(known.map_or_else(|| h1_of_directory(&dir), Ok)?))
+        let known = cache.and_then(|it| it.h1_of_installed(dir.unchecked()));
+        Ok(Some(known.map_or_else(|| h1_of_directory(dir.unchecked()), Ok)?))
     }
 
     /// Unpacks a verified package next to its final place. Blocks, so call it on the blocking pool.
@@ -176,10 +176,10 @@ impl InstallStore {
         let h1 = package.h1().clone();
         // With `-plugin-dir=.terraform/providers`, a link would replace its own target.
         let parent = |dir: &Path| dir.parent().and_then(|it| disk::real_path(it).ok());
-        let is_installed = parent(package.path()) == parent(&self.dir(package.id()));
+        let is_installed = parent(package.path()) == parent(self.dir(package.id()).unchecked());
         let is_linked = self.links == Links::Made
             && !is_installed
-            && disk::symlink_dir(package.path(), &staged.path().join(LINK)).is_ok();
+            && staged.path().join(LINK).symlink_to_dir(package.path()).is_ok();
         if is_linked {
             return Ok(self.ready(package.id(), h1, Content::Link(staged)));
         }
@@ -222,9 +222,9 @@ impl InstallStore {
 
 impl InstalledPackage {
     /// Copies the files to the empty directory `to`.
-    pub(super) fn copy_to(&self, to: &Path) -> Result<(), StoreError> {
+    pub(super) fn copy_to(&self, to: &RootedPath) -> Result<(), StoreError> {
         let files: &Path = match &self.content {
-            Content::Staged(dir) | Content::Link(dir) => dir.path(),
+            Content::Staged(dir) | Content::Link(dir) => dir.path().unchecked(),
             Content::Cached { files, .. } => files,
         };
         let placement = disk::copy_tree(files, to, CopyOptions::REFLINKED)?;
@@ -251,7 +251,7 @@ impl InstalledPackage {
         remove_link(&target)?;
         staged.persist(&target)?;
         if let Some(siblings) = self.store.siblings {
-            siblings.add(self.id, self.h1, target.into());
+            siblings.add(self.id, self.h1, target.unchecked().to_owned());
         }
         Ok(())
     }
@@ -278,7 +278,7 @@ pub(super) fn copy_unchanged(
     to: &TempDir,
 ) -> Result<(), StoreError> {
     disk::copy_tree(from, to.path(), CopyOptions::RESOLVED)?;
-    if h1_of_directory(to.path())? != *h1 {
+    if h1_of_directory(to.path().unchecked())? != *h1 {
         let error = std::io::Error::other("it changed while it was copied");
         return Err(DiskError::on("copy", from)(error).into());
     }
@@ -286,7 +286,7 @@ pub(super) fn copy_unchanged(
 }
 
 fn remove_link(place: &RootedPath) -> Result<(), DiskError> {
-    if place.is_symlink() { disk::remove_dir_all(place) } else { Ok(()) }
+    if place.unchecked().is_symlink() { disk::remove_dir_all(place) } else { Ok(()) }
 }
 
 #[cfg(all(test, unix))]
@@ -328,16 +328,16 @@ mod tests {
                 let hash = store.hash(&id, None).unwrap();
                 assert_eq!(hash.as_ref(), Some(package.h1()));
             }
-            let parent = store.dir(&id).parent().unwrap().to_owned();
+            let parent = store.dir(&id).unchecked().parent().unwrap().to_owned();
             let names = disk::file_names(&parent).unwrap();
             assert!(!names.iter().any(|name| name.contains("tmp")), "{names:?}");
         }
-        assert_eq!(std::fs::read_link(locked.dir(&id)).unwrap(), mirror);
-        assert!(!copied.dir(&id).is_symlink());
-        std::fs::remove_file(locked.dir(&id)).unwrap();
-        std::fs::create_dir(locked.dir(&id)).unwrap();
+        assert_eq!(std::fs::read_link(locked.dir(&id).unchecked()).unwrap(), mirror);
+        assert!(!copied.dir(&id).unchecked().is_symlink());
+        std::fs::remove_file(locked.dir(&id).unchecked()).unwrap();
+        std::fs::create_dir(locked.dir(&id).unchecked()).unwrap();
         locked.stage_unpacked(&package).unwrap().place().unwrap();
-        assert_eq!(std::fs::read_link(locked.dir(&id)).unwrap(), mirror);
+        assert_eq!(std::fs::read_link(locked.dir(&id).unchecked()).unwrap(), mirror);
         assert!(mirror.join("terraform-provider-net").is_file());
     }
 }

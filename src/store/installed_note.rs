@@ -73,7 +73,7 @@ impl InstalledNotes {
 
     /// Removes the notes for files that no longer exist.
     pub(super) fn remove_orphans(&self) {
-        for name in disk::file_names(&self.dir).unwrap_or_default() {
+        for name in disk::file_names(self.dir.unchecked()).unwrap_or_default() {
             let note = self.dir.join(&name);
             let is_current = |it: Note| {
                 key(&it.path).is_ok_and(|key| key.is_some_and(|key| self.place(key) == note))
@@ -96,7 +96,7 @@ impl InstalledNotes {
 }
 
 fn read(note: &RootedPath) -> Option<Note> {
-    serde_json::from_slice(&disk::read_capped(note, NOTE_CAP).ok()?).ok()
+    serde_json::from_slice(&disk::read_capped(note.unchecked(), NOTE_CAP).ok()?).ok()
 }
 
 /// Identifies the content of a directory without reading it; `None` if it could change without notice.
@@ -140,7 +140,7 @@ mod tests {
         assert_ne!(h1_of(&dir), Some(good));
         // The note of the good file is of no use any more.
         notes().remove_orphans();
-        let count = || disk::file_names(&notes().dir).unwrap().len();
+        let count = || disk::file_names(notes().dir.unchecked()).unwrap().len();
         assert!(count() <= 1);
         fs::remove_dir_all(&dir).unwrap();
         notes().remove_orphans();

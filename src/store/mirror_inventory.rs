@@ -113,7 +113,9 @@ impl MirrorInventory {
         for (addr, there) in &self.providers {
             for ((version, platform), path) in there.places() {
                 let id = PackageId { addr: addr.clone(), version, platform };
-                if **path != *layout.archive(&id) && **path != *layout.unpacked(&id) {
+                if **path != *layout.archive(&id).unchecked()
+                    && **path != *layout.unpacked(&id).unchecked()
+                {
                     odd.push((id, path.clone()));
                 }
             }
@@ -194,8 +196,8 @@ impl MirroredProvider {
     pub(super) fn of(tree: &dyn FileTree, addr: &ProviderAddr) -> Result<Self, DiskError> {
         let (mut provider, mut reader) = (Self::default(), Reader { tree, failures: Vec::new() });
         let dir = MirrorLayout::new("").provider_dir(addr);
-        tree.look_ahead(&dir)?;
-        provider.take(addr, &dir, &mut reader);
+        tree.look_ahead(dir.unchecked())?;
+        provider.take(addr, dir.unchecked(), &mut reader);
         reader.failures.into_iter().next().map_or(Ok(provider), Err)
     }
 
@@ -383,7 +385,7 @@ impl MirroredProvider {
     pub fn is_lower_cased(&self, addr: &ProviderAddr, key: &(Version, Platform)) -> bool {
         let id = PackageId { addr: addr.clone(), version: key.0.clone(), platform: key.1.clone() };
         let place = MirrorLayout::new("").archive(&id);
-        let is_inside = |path: &PathBuf| path.ends_with(&place);
+        let is_inside = |path: &PathBuf| path.ends_with(place.unchecked());
         is_kept_inside(&key.0) && !self.archives.get(key).is_some_and(is_inside)
     }
 }

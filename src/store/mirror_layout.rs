@@ -313,7 +313,7 @@ mod tests {
             ),
         ] {
             let id = id(addr, version);
-            assert_eq!(*layout.archive(&id), *Path::new(archive));
+            assert_eq!(*layout.archive(&id).unchecked(), *Path::new(archive));
             assert_eq!(layout.archive_url(&id), url);
         }
     }
@@ -324,7 +324,8 @@ mod tests {
         for version in ["1.0.0", "1.0.0-Beta1", "1.0.0+b1"] {
             let id = id("example.com/acme/net", version);
             let path = layout.record(&id, digest);
-            let path = path.strip_prefix(layout.records_dir(&id.addr)).unwrap();
+            let path =
+                path.unchecked().strip_prefix(layout.records_dir(&id.addr).unchecked()).unwrap();
             let expected = Some((id.version.clone(), id.platform.clone(), digest));
             assert_eq!(MirrorLayout::package_of_record(path), expected);
             let text = path.to_str().unwrap();
@@ -339,9 +340,12 @@ mod tests {
         let layout = MirrorLayout::new("/m");
         let id = id("bücher.example/acme/net", "1.0.0");
         let document = layout.version_document(&id.addr, &id.version);
-        assert_eq!(*document, *Path::new("/m/xn--bcher-kva.example/acme/net/1.0.0.json"));
         assert_eq!(
-            *layout.shasums(&id.addr, &id.version),
+            *document.unchecked(),
+            *Path::new("/m/xn--bcher-kva.example/acme/net/1.0.0.json")
+        );
+        assert_eq!(
+            *layout.shasums(&id.addr, &id.version).unchecked(),
             *Path::new("/m/bücher.example/acme/net/terraform-provider-net_1.0.0_SHA256SUMS")
         );
     }

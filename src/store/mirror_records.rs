@@ -80,7 +80,10 @@ fn misnamed(path: PathBuf) -> StoreError {
 impl FiledRecord {
     /// The file with the record, relative to the mirror's root.
     pub(super) fn path(&self, addr: &ProviderAddr, version: &Version) -> PathBuf {
-        MirrorLayout::new("").record(&self.id(addr, version), self.record.sha256).into()
+        MirrorLayout::new("")
+            .record(&self.id(addr, version), self.record.sha256)
+            .unchecked()
+            .to_owned()
     }
 
     pub fn id(&self, addr: &ProviderAddr, version: &Version) -> PackageId {

@@ -127,7 +127,9 @@ impl MirrorStore {
 
     /// Whether there is anything yet. Blocks.
     pub fn exists(&self) -> bool {
-        self.tree.directory().is_none_or(|dir| dir.exists_without_links() && dir.is_dir())
+        self.tree
+            .directory()
+            .is_none_or(|dir| dir.exists_without_links() && dir.unchecked().is_dir())
     }
 
     /// All that the mirror has. Blocks.
@@ -163,22 +165,22 @@ impl MirrorStore {
     }
 
     pub(super) fn size_of(&self, id: &PackageId) -> Option<u64> {
-        self.tree.size(&self.layout.archive(id)).ok().flatten()
+        self.tree.size(self.layout.archive(id).unchecked()).ok().flatten()
     }
 
     /// The place on the disk beside which the archive of a package is prepared for [`Self::put`].
     pub fn staging(&self, id: &PackageId) -> RootedPath {
-        self.tree.staging(&self.layout.archive(id))
+        self.tree.staging(self.layout.archive(id).unchecked())
     }
 
     /// The archive of a package on this machine's disk. Blocks.
     pub fn fetch_archive(&self, id: &PackageId) -> Result<LocalCopy, StoreError> {
-        Ok(self.tree.fetch(&self.layout.archive(id))?)
+        Ok(self.tree.fetch(self.layout.archive(id).unchecked())?)
     }
 
     /// The directory for the unpacked files of a package; `None` if no tool could use them there.
     pub(super) fn unpacked(&self, id: &PackageId) -> Option<RootedPath> {
-        Some(self.tree.directory()?.join(self.layout.unpacked(id)))
+        Some(self.tree.directory()?.join(self.layout.unpacked(id).unchecked()))
     }
 
     /// The records of a provider that can be read. Blocks.
@@ -199,7 +201,7 @@ impl MirrorStore {
         addr: &ProviderAddr,
         version: &Version,
     ) -> Result<Vec<FiledRecord>, StoreError> {
-        self.tree.look_again(&self.layout.records_of(addr, version));
+        self.tree.look_again(self.layout.records_of(addr, version).unchecked());
         let files = ProviderFiles::records_of(&*self.tree, addr, version)?;
         let records = ReadRecords::read(&*self.tree, &files).all()?;
         Ok(records.into_values().flatten().collect())
@@ -213,7 +215,7 @@ impl MirrorStore {
 
     /// Like [`Self::proofs`], with what other processes have just written. Blocks.
     pub fn proofs_now(&self, addr: &ProviderAddr) -> Result<ProviderProofs, StoreError> {
-        self.tree.look_again(&self.layout.records_dir(addr));
+        self.tree.look_again(self.layout.records_dir(addr).unchecked());
         self.proofs(addr)
     }
 
@@ -266,10 +268,10 @@ impl MirrorStore {
         let (Some(kept), Some(record)) = (self.present(id, proofs), proofs.record_of(id)) else {
             return Ok(None);
         };
-        let unpacked = self.unpacked(id).filter(|dir| dir.is_dir());
+        let unpacked = self.unpacked(id).filter(|dir| dir.unchecked().is_dir());
         let archive = self.fetch_archive(id)?;
         let is_proved = match (proofs.digest_of(id), unpacked) {
-            (Ok(Some(digest)), Some(dir)) => self.is_unpacked(id, &dir, digest),
+            (Ok(Some(digest)), Some(dir)) => self.is_unpacked(id, dir.unchecked(), digest),
             (Ok(Some(digest)), None) => disk::sha256(&archive)? == digest,
             (Ok(None), _) => false,
             (Err(flaw), _) => {
@@ -294,10 +296,10 @@ impl MirrorStore {
         };
         let is_damaged = disk::sha256(&self.fetch_archive(id)?)? != record.sha256;
         if is_damaged {
-            self.tree.remove(&self.layout.archive(id))?;
+            self.tree.remove(self.layout.archive(id).unchecked())?;
         }
-        let unpacked = self.unpacked(id).filter(|dir| dir.is_dir());
-        match unpacked.filter(|dir| !self.is_unpacked(id, dir, record.sha256)) {
+        let unpacked = self.unpacked(id).filter(|dir| dir.unchecked().is_dir());
+        match unpacked.filter(|dir| !self.is_unpacked(id, dir.unchecked(), record.sha256)) {
             Some(dir) => disk::remove_dir_all(&dir)?,
             None => return Ok(is_damaged),
         }
@@ -350,15 +352,17 @@ impl MirrorStore {
         let (path, document) = self.rendered(id, record)?;
         // `terraform` and `tofu` prefer unpacked files to the archive, whoever created them.
         let is_needed = MirrorLayout::form(&id.version) == Form::PackedAndUnpacked;
-        if let Some(target) = self.unpacked(id).filter(|target| is_needed || target.is_dir()) {
+        if let Some(target) =
+            self.unpacked(id).filter(|target| is_needed || target.unchecked().is_dir())
+        {
             let staged = TempDir::create_beside(&target)?;
             package.unpack(staged.path())?;
-            if let Some(name) = Self::page_in(staged.path())? {
+            if let Some(name) = Self::page_in(staged.path().unchecked())? {
                 return Err(StoreError::UnpackedPage { name });
             }
             staged.persist(&target)?;
         }
-        self.tree.put(file, &self.layout.archive(id))?;
+        self.tree.put(file, self.layout.archive(id).unchecked())?;
         self.tree.write(&path, document.as_bytes())?;
         let void = binding.void.iter().filter(|it| it.platform == id.platform);
         let void = void.map(|it| it.record.sha256).filter(|digest| *digest != record.sha256);
@@ -386,7 +390,7 @@ impl MirrorStore {
     /// A record's path and document. Fails if the document is too large to be read again, which a record
     /// from another mirror can cause.
     fn rendered(&self, id: &PackageId, record: &Record) -> Result<(PathBuf, String), StoreError> {
-        let path = PathBuf::from(self.layout.record(id, record.sha256));
+        let path = self.layout.record(id, record.sha256).unchecked().to_owned();
         let document = record.render();
         if document.len() as u64 > RECORD_CAP
             || RecordReader::default().read(document.as_bytes()).is_err()
@@ -410,7 +414,7 @@ impl MirrorStore {
 
     /// The file that processes lock while they change documents. Buckets have no locks.
     fn lock_file(&self) -> Option<RootedPath> {
-        Some(self.tree.directory()?.join(self.layout.lock_file()))
+        Some(self.tree.directory()?.join(self.layout.lock_file().unchecked()))
     }
 
     /// Whether runs of other processes can be noticed, and there have been any.

@@ -77,12 +77,12 @@ impl ViewSubject {
             parts.map(|part| part.to_str()).collect::<Option<Vec<&str>>>()
         };
         let version = |text: &str| text.parse::<Version>().ok().filter(|it| it.to_string() == text);
-        if let Some([name]) = below(&layout.provider_dir(addr)).as_deref()
+        if let Some([name]) = below(layout.provider_dir(addr).unchecked()).as_deref()
             && let Some(version) = MirrorLayout::version_file_of(addr, name)
         {
             return Some(Self::Version(version));
         }
-        match below(&layout.network_dir(addr))?.as_slice() {
+        match below(layout.network_dir(addr).unchecked())?.as_slice() {
             ["index.json" | "versions"] => Some(Self::Provider),
             [name] => Some(Self::Version(version(name.strip_suffix(".json")?)?)),
             [text, DOWNLOAD_DIR, os, arch] => Some(Self::Package(PackageId {
@@ -129,7 +129,7 @@ impl<'a> Views<'a> {
         };
         let document = VersionDocument { archives: packages.iter().map(entry).collect() };
         let path = self.layout.version_document(self.addr, version);
-        let mut views = vec![view(&path, document.render())];
+        let mut views = vec![view(path.unchecked(), document.render())];
         if self.clients == Clients::Web
             && let Some(document) = &proof.document
             && let Some(signer) = &document.signer
@@ -164,12 +164,14 @@ impl<'a> Views<'a> {
         let keys = signing_keys(release, signer);
         let answers = packages.map(|(platform, record)| {
             let id = self.id(version, platform);
-            view(&self.layout.registry_package(&id), self.answer(&id, record, &keys))
+            view(self.layout.registry_package(&id).unchecked(), self.answer(&id, record, &keys))
         });
         let shasums = self.layout.shasums(self.addr, version);
         let signature = self.layout.signature(self.addr, version);
-        let document =
-            [view(&shasums, release.shasums.clone()), view(&signature, release.signature.clone())];
+        let document = [
+            view(shasums.unchecked(), release.shasums.clone()),
+            view(signature.unchecked(), release.signature.clone()),
+        ];
         document.into_iter().chain(answers).collect()
     }
 
@@ -201,10 +203,10 @@ impl<'a> Views<'a> {
         if !self.offered.is_empty() {
             let path = self.layout.registry_versions(self.addr);
             let list = VersionsResponse { versions: self.offered, warnings: warnings.to_vec() };
-            views.push(view(&path, serde_json::to_vec(&list).expect("texts make JSON")));
+            views.push(view(path.unchecked(), serde_json::to_vec(&list).expect("texts make JSON")));
         }
         if !self.index.versions.is_empty() {
-            views.push(view(&self.layout.index(self.addr), self.index.render()));
+            views.push(view(self.layout.index(self.addr).unchecked(), self.index.render()));
         }
         views
     }

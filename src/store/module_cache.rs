@@ -100,12 +100,12 @@ impl ModuleCache {
     }
 
     fn noted(&self, key: ModuleKey) -> Option<PackageIdentity> {
-        let text = disk::read_capped(&self.dir(key).join(LATEST), RECORD_CAP).ok()?;
+        let text = disk::read_capped(self.dir(key).join(LATEST).unchecked(), RECORD_CAP).ok()?;
         identity_of(str::from_utf8(&text).ok()?)
     }
 
     fn only(&self, key: ModuleKey) -> Option<PackageIdentity> {
-        let names = disk::file_names(&self.dir(key)).ok()?;
+        let names = disk::file_names(self.dir(key).unchecked()).ok()?;
         let records = names.iter().filter_map(|name| name.strip_suffix(RECORD_SUFFIX));
         let mut identities = records.filter_map(identity_of);
         let only = identities.next()?;
@@ -118,7 +118,7 @@ impl ModuleCache {
         &self,
         key: ModuleKey,
         identity: &PackageIdentity,
-        dest: &Path,
+        dest: &RootedPath,
     ) -> Result<bool, StoreError> {
         let record = self.record(key, identity);
         let Some(record) = record.filter(|_| !self.cache.is_shared()) else {
@@ -127,7 +127,7 @@ impl ModuleCache {
         let Some(tree) = self.tree(key, identity) else {
             return Ok(false);
         };
-        let copied = disk::copy_tree_hashed(&tree, dest);
+        let copied = disk::copy_tree_hashed(tree.unchecked(), dest);
         if copied.as_ref().is_ok_and(|copied| *copied == record.content) {
             self.note_use(key, identity);
             return Ok(true);
@@ -196,7 +196,7 @@ impl ModuleCache {
             return Ok(());
         };
         let path = self.dir(key).join(LATEST);
-        let known = disk::read_capped(&path, RECORD_CAP);
+        let known = disk::read_capped(path.unchecked(), RECORD_CAP);
         if known.is_ok_and(|known| known == name.as_bytes()) {
             return Ok(());
         }
@@ -221,16 +221,16 @@ impl ModuleCache {
         let mut damages = Vec::new();
         for key in self.keys()? {
             let path = self.dir(key).join(LATEST);
-            if !path.exists() || self.noted(key).is_some() {
+            if !path.unchecked().exists() || self.noted(key).is_some() {
                 continue;
             }
-            let bytes = disk::read_capped(&path, RECORD_CAP).unwrap_or_default();
+            let bytes = disk::read_capped(path.unchecked(), RECORD_CAP).unwrap_or_default();
             let text = String::from_utf8_lossy(&bytes);
             let text: String = text.chars().take(SHOWN_CHARS).collect();
             let _lock = self.lock(key)?;
             disk::remove_dir_all(&path)?;
             damages.push(CacheDamage {
-                path: path.into(),
+                path: path.unchecked().to_owned(),
                 got: Some(text.escape_debug().to_string()),
                 expected: "the name of a package".to_owned(),
             });
@@ -242,7 +242,7 @@ impl ModuleCache {
     pub fn facts(&self) -> Result<Vec<CachedModule>, StoreError> {
         let mut found = Vec::new();
         for key in self.keys()? {
-            for name in disk::file_names(&self.dir(key))? {
+            for name in disk::file_names(self.dir(key).unchecked())? {
                 let identity = name.strip_suffix(RECORD_SUFFIX).and_then(identity_of);
                 found.extend(identity.and_then(|identity| self.facts_of(key, &identity)));
             }
@@ -274,11 +274,12 @@ impl ModuleCache {
         else {
             return Ok(None);
         };
-        let got = path.is_dir().then(|| disk::tree_content(&path)).transpose()?;
+        let got =
+            path.unchecked().is_dir().then(|| disk::tree_content(path.unchecked())).transpose()?;
         let digest = |content: TreeContent| content.digest.to_string();
         let is_intact = got == Some(record.content);
         Ok((!is_intact).then(|| CacheDamage {
-            path: path.into(),
+            path: path.unchecked().to_owned(),
             got: got.map(digest),
             expected: digest(record.content),
         }))
@@ -297,7 +298,7 @@ impl ModuleCache {
             let dir = self.dir(key);
             removed += disk::remove_stale_temps(&dir)?;
             let _lock = self.lock(key)?;
-            for name in disk::file_names(&dir)? {
+            for name in disk::file_names(dir.unchecked())? {
                 let orphan = identity_of(&name).filter(|it| self.record(key, it).is_none());
                 if let Some(identity) = orphan {
                     self.drop_locked(key, &identity)?;
@@ -326,23 +327,24 @@ impl ModuleCache {
     }
 
     fn record(&self, key: ModuleKey, identity: &PackageIdentity) -> Option<ModuleCacheRecord> {
-        let bytes = disk::read_capped(&self.record_path(key, identity), RECORD_CAP).ok()?;
+        let bytes =
+            disk::read_capped(self.record_path(key, identity).unchecked(), RECORD_CAP).ok()?;
         ModuleCacheRecord::parse(&bytes).filter(|record| record.identity == *identity)
     }
 
     fn keys(&self) -> Result<Vec<ModuleKey>, StoreError> {
         let dir = self.layout().modules();
-        if !dir.is_dir() {
+        if !dir.unchecked().is_dir() {
             return Ok(Vec::new());
         }
-        let names = disk::file_names(&dir)?;
+        let names = disk::file_names(dir.unchecked())?;
         let digests = names.iter().filter_map(|name| digest_of(name, ""));
         Ok(digests.map(ModuleKey).collect())
     }
 
     fn facts_of(&self, key: ModuleKey, identity: &PackageIdentity) -> Option<CachedModule> {
         let record = self.record(key, identity)?;
-        let used = self.record_path(key, identity).metadata();
+        let used = self.record_path(key, identity).unchecked().metadata();
         Some(CachedModule {
             key,
             identity: identity.clone(),

@@ -190,7 +190,7 @@ impl ModuleInventory {
 fn directories(tree: &dyn FileTree) -> Result<Vec<Entry>, DiskError> {
     let mut found = Vec::new();
     for name in DIRECTORIES {
-        let on_disk = tree.directory().map(|root| root.join(name).symlink_metadata());
+        let on_disk = tree.directory().map(|root| root.join(name).unchecked().symlink_metadata());
         let kind = match on_disk {
             Some(Ok(it)) if it.is_symlink() => EntryKind::Other { leads_to: Target::Nothing },
             Some(Ok(it)) if !it.is_dir() => continue,

@@ -10,12 +10,11 @@
 //! Documents are capped and parsed strictly. A file counts as present only if it has the size
 //! recorded in the evidence.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::address::{ModuleAddr, PackageDir, PackagePlace};
-use crate::disk::{self, DiskError, FileTree, RootedPath, TempFile};
+use crate::disk::{self, DiskError, FileTree, TempFile};
 use crate::document::{
     AvailableModuleVersions, JsonError, KeptFile, ModuleDownloadResponse, ModuleEvidence,
 };
@@ -284,9 +283,9 @@ impl ModuleMirror {
     pub fn remove_empty_dirs(&self, package: &Path) {
         let Some(root) = self.tree.directory() else { return };
         let dirs = package.ancestors().skip(1).filter(|dir| dir.components().count() > 1);
-        for dir in dirs.map(|dir| root.join(dir)).filter(RootedPath::exists_without_links) {
+        for dir in dirs.map(|dir| root.join(dir)) {
             // Another package may have arrived in the meantime.
-            let _ = fs::remove_dir(dir);
+            let _ = dir.remove_empty_dir();
         }
     }
 

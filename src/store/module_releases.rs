@@ -60,13 +60,13 @@ impl ModuleReleases {
         tool: Tool,
     ) -> Result<Vec<ModuleVersion>, StoreError> {
         let dir = self.dir(addr, tool);
-        if !dir.is_dir() {
+        if !dir.unchecked().is_dir() {
             return Ok(Vec::new());
         }
         let modules = self.cache.modules();
         let mut found = Vec::new();
-        for name in disk::file_names(&dir)? {
-            let Ok(bytes) = disk::read_capped(&dir.join(&name), ENTRY_CAP) else {
+        for name in disk::file_names(dir.unchecked())? {
+            let Ok(bytes) = disk::read_capped(dir.join(&name).unchecked(), ENTRY_CAP) else {
                 continue;
             };
             let release = read(&bytes, addr).filter(|(_, release)| modules.has(release.key));
@@ -82,7 +82,8 @@ impl ModuleReleases {
         tool: Tool,
         version: &ModuleVersion,
     ) -> Option<ModuleRelease> {
-        let bytes = disk::read_capped(&self.path(addr, tool, version), ENTRY_CAP).ok()?;
+        let bytes =
+            disk::read_capped(self.path(addr, tool, version).unchecked(), ENTRY_CAP).ok()?;
         let (found, release) = read(&bytes, addr)?;
         (found == *version).then_some(release)
     }
@@ -111,7 +112,7 @@ impl ModuleReleases {
         };
         let text = serde_json::to_string_pretty(&document).expect("texts make JSON");
         let path = self.path(addr, tool, version);
-        let known = disk::read_capped(&path, ENTRY_CAP);
+        let known = disk::read_capped(path.unchecked(), ENTRY_CAP);
         if known.is_ok_and(|known| known == text.as_bytes()) {
             return Ok(());
         }

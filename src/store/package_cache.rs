@@ -107,7 +107,7 @@ impl PackageCache {
         layout.parts().iter().try_for_each(RootedPath::refuse_all_links)?;
         match create_missing(&layout) {
             // Restored caches often lack empty directories.
-            Err(error) if error.is_forbidden() && layout.root().is_dir() => {
+            Err(error) if error.is_forbidden() && layout.root().unchecked().is_dir() => {
                 log::debug!("{error}: {}", error.source);
             }
             created => created?,
@@ -182,14 +182,14 @@ impl PackageCache {
     /// `dir`. Blocks.
     pub fn temporary_in(dir: &Path) -> Result<Self, StoreError> {
         let temporary = TempDir::create_private_in(&RootedPath::new(dir))?;
-        let cache = Self::open(temporary.path().clone())?;
+        let cache = Self::open(temporary.path().unchecked())?;
         Ok(Self { temporary: Some(Arc::new(temporary)), ..cache })
     }
 
     /// The cache in `dir`, if it exists.
     pub fn existing(dir: impl Into<PathBuf>) -> Option<Self> {
         let layout = CacheLayout::new(dir.into());
-        let is_there = layout.root().is_dir();
+        let is_there = layout.root().unchecked().is_dir();
         is_there.then(|| Self::of(layout))
     }
 
@@ -199,7 +199,7 @@ impl PackageCache {
 
     /// Whether there is a file for this archive, damaged or not.
     pub fn has_archive(&self, digest: Sha256Digest) -> bool {
-        self.layout.archive(digest).symlink_metadata().is_ok()
+        self.layout.archive(digest).unchecked().symlink_metadata().is_ok()
     }
 
     /// The path next to which temporary files for new archives are created.
@@ -238,7 +238,7 @@ impl PackageCache {
 
     /// The known archives of package `id`. Blocks.
     pub fn candidates(&self, id: &PackageId) -> Result<Vec<Sha256Digest>, StoreError> {
-        let names = names_in(&self.layout.index(id))?;
+        let names = names_in(self.layout.index(id).unchecked())?;
         Ok(names.iter().filter_map(|name| digest_of(name, "")).collect())
     }
 
@@ -248,7 +248,7 @@ impl PackageCache {
         addr: &ProviderAddr,
         version: &Version,
     ) -> Result<Vec<Platform>, StoreError> {
-        let names = names_in(&self.layout.index_of_version(addr, version))?;
+        let names = names_in(self.layout.index_of_version(addr, version).unchecked())?;
         Ok(names.iter().filter_map(|name| name.parse().ok()).collect())
     }
 
@@ -277,10 +277,10 @@ impl PackageCache {
             (self.layout.archives(), ".zip"),
             (self.layout.unpacked_dirs(), ""),
         ] {
-            let names = names_in(&dir)?;
+            let names = names_in(dir.unchecked())?;
             digests.extend(names.iter().filter_map(|name| digest_of(name, suffix)));
         }
-        let archives = names_in(&self.layout.archives())?;
+        let archives = names_in(self.layout.archives().unchecked())?;
         digests.extend(archives.iter().filter_map(|name| disk::digest_of_partial(name)));
         digests.sort();
         digests.dedup();
@@ -327,22 +327,25 @@ impl PackageCache {
     /// The record of an archive, trusted or not. A record that is damaged or about another archive
     /// is ignored.
     pub(super) fn written_record(&self, digest: Sha256Digest) -> Option<CacheRecord> {
-        let bytes = disk::read_capped(&self.layout.record(digest), RECORD_CAP).ok()?;
+        let bytes = disk::read_capped(self.layout.record(digest).unchecked(), RECORD_CAP).ok()?;
         CacheRecord::parse(&bytes).filter(|record| record.digest == digest)
     }
 
     fn facts_of(&self, digest: Sha256Digest) -> CachedFacts {
         let size = |path: &Path| path.symlink_metadata().map_or(0, |found| found.len());
         let record = self.written_record(digest);
-        let files = disk::stamps_below(&self.layout.unpacked(digest)).unwrap_or_default();
-        let used = fs::metadata(self.layout.lock(digest)).and_then(|found| found.modified());
+        let files =
+            disk::stamps_below(self.layout.unpacked(digest).unchecked()).unwrap_or_default();
+        let used =
+            fs::metadata(self.layout.lock(digest).unchecked()).and_then(|found| found.modified());
         CachedFacts {
             digest,
             packages: record.map_or_else(Vec::new, |record| {
                 let proofs = record.proofs.into_iter();
                 proofs.map(|(id, proof)| (id, proof.verdict)).collect()
             }),
-            archive_bytes: size(&self.layout.archive(digest)) + size(&self.layout.partial(digest)),
+            archive_bytes: size(self.layout.archive(digest).unchecked())
+                + size(self.layout.partial(digest).unchecked()),
             unpacked_bytes: files.values().map(|stamp| stamp.size).sum(),
             last_used: used.ok(),
         }
@@ -350,15 +353,15 @@ impl PackageCache {
 }
 
 fn create_missing(layout: &CacheLayout) -> Result<(), DiskError> {
-    layout.parts().iter().try_for_each(|dir| disk::create_private_dir_all(dir))?;
+    layout.parts().iter().try_for_each(|dir| disk::create_private_dir_all(dir.unchecked()))?;
     let tag = layout.root().join(TAG_NAME);
-    if tag.exists() { Ok(()) } else { disk::write_atomically(&tag, TAG) }
+    if tag.unchecked().exists() { Ok(()) } else { disk::write_atomically(&tag, TAG) }
 }
 
 fn writers(layout: &CacheLayout) -> Writers {
     let is_shared = disk::is_world_writable(layout.dir())
-        || disk::is_world_writable(layout.root())
-        || layout.parts().iter().any(|part| disk::is_world_writable(part));
+        || disk::is_world_writable(layout.root().unchecked())
+        || layout.parts().iter().any(|part| disk::is_world_writable(part.unchecked()));
     if is_shared { Writers::Anyone } else { Writers::Trusted }
 }
 

@@ -56,7 +56,7 @@ impl PluginCache {
     }
 
     pub fn dir(&self) -> &Path {
-        self.entries.root()
+        self.entries.root().unchecked()
     }
 
     /// How to treat an entry that no locked hash can vouch for.
@@ -76,7 +76,8 @@ impl PluginCache {
     /// Whether the entry of package `id` contains a plugin. `terraform` and `tofu` ignore entries
     /// without one.
     pub fn has_plugin(&self, id: &PackageId) -> bool {
-        plugin_in(&self.entries.dir(id), id.addr.ty()).is_ok_and(|plugin| plugin.is_some())
+        plugin_in(self.entries.dir(id).unchecked(), id.addr.ty())
+            .is_ok_and(|plugin| plugin.is_some())
     }
 
     /// Locks the entry of package `id`, which need not exist, in the same way as the tool that owns
@@ -110,10 +111,10 @@ impl PluginCache {
         package.copy_to(staged.path())?;
         let notes = cache.and_then(PackageCache::installed);
         // Other processes can change the entry as soon as it is in place.
-        let key = notes.and_then(|_| key_of_new(staged.path()));
+        let key = notes.and_then(|_| key_of_new(staged.path().unchecked()));
         staged.persist(&entry)?;
         if let (Some(notes), Some(key)) = (notes, key) {
-            notes.add(&entry, key, package.h1());
+            notes.add(entry.unchecked(), key, package.h1());
         }
         log::info!("added {id} to the plugin cache");
         Ok(())
@@ -134,14 +135,14 @@ impl PluginCache {
         {
             log::info!("{error}: {}", error.source);
         }
-        if is_same(&entry, &place) {
+        if is_same(entry.unchecked(), place.unchecked()) {
             return Ok(());
         }
-        if let Err(error) = disk::link_dir(&entry, &place) {
+        if let Err(error) = disk::link_dir(entry.unchecked(), &place) {
             let cause = &error.source;
             log::info!("{error} ({cause}): copying {id} instead");
             let staged = store.staging(id)?;
-            copy_unchanged(&entry, h1, &staged)?;
+            copy_unchanged(entry.unchecked(), h1, &staged)?;
             staged.persist(&place)?;
         }
         Ok(())

@@ -23,7 +23,8 @@ impl<'a> ProviderFiles<'a> {
     pub(super) fn list(tree: &dyn FileTree, addr: &'a ProviderAddr) -> Result<Self, StoreError> {
         let layout = MirrorLayout::new("");
         let dirs = BTreeSet::from(
-            [layout.provider_dir(addr), layout.network_dir(addr)].map(PathBuf::from),
+            [layout.provider_dir(addr), layout.network_dir(addr)]
+                .map(|dir| dir.unchecked().to_owned()),
         );
         let mut paths = Vec::new();
         for dir in dirs {
@@ -40,14 +41,14 @@ impl<'a> ProviderFiles<'a> {
         addr: &'a ProviderAddr,
         version: &Version,
     ) -> Result<Self, StoreError> {
-        let paths = tree.files(&MirrorLayout::new("").records_of(addr, version))?;
+        let paths = tree.files(MirrorLayout::new("").records_of(addr, version).unchecked())?;
         Ok(Self { addr, paths })
     }
 
     pub(super) fn records(&self) -> impl Iterator<Item = (&Path, RecordKey)> {
         let dir = MirrorLayout::new("").records_dir(self.addr);
         self.paths.iter().filter_map(move |path| {
-            let below = path.strip_prefix(&dir).ok()?;
+            let below = path.strip_prefix(dir.unchecked()).ok()?;
             Some((path.as_path(), MirrorLayout::package_of_record(below)?))
         })
     }
@@ -58,7 +59,7 @@ impl<'a> ProviderFiles<'a> {
         self.names().filter_map(move |(path, name)| {
             let (version, platform) = MirrorLayout::package_of_archive(self.addr, name)?;
             let id = PackageId { addr: self.addr.clone(), version, platform };
-            (*layout.archive(&id) == *path).then_some(id)
+            (*layout.archive(&id).unchecked() == *path).then_some(id)
         })
     }
 

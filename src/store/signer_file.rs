@@ -49,7 +49,7 @@ impl SignerFile {
     /// Adds missing keys to the list; `None` if another process holds the lock. Blocks.
     pub fn try_add(&self, new: &KnownSigners) -> Result<Option<()>, StoreError> {
         let path = RootedPath::of_file(&self.path);
-        let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty());
+        let dir = path.unchecked().parent().filter(|dir| !dir.as_os_str().is_empty());
         if let Some(dir) = dir.filter(|dir| dir.is_dir()) {
             // A killed run may have left its temporary file.
             disk::remove_stale_temps(&RootedPath::new(dir))?;

@@ -77,7 +77,7 @@ impl MirrorStore {
     /// What clients see of an archive.
     pub(super) fn entry(&self, id: &PackageId) -> Result<Option<ArchiveEntry>, StoreError> {
         let path = self.layout.version_document(&id.addr, &id.version);
-        let document = self.tree.read(&path, DOCUMENT_CAP)?;
+        let document = self.tree.read(path.unchecked(), DOCUMENT_CAP)?;
         let document = document.and_then(|it| VersionDocument::parse(&it).ok());
         Ok(document.and_then(|mut it| it.archives.remove(&id.platform)))
     }
@@ -91,6 +91,6 @@ impl MirrorStore {
 
     /// Deletes the record of an archive that is not the package of its source. Blocks.
     pub fn forget(&self, id: &PackageId, digest: Sha256Digest) -> Result<(), StoreError> {
-        Ok(self.tree.remove(&self.layout.record(id, digest))?)
+        Ok(self.tree.remove(self.layout.record(id, digest).unchecked())?)
     }
 }

@@ -314,7 +314,7 @@ impl ProviderProofs {
         match proof.document.as_ref().and_then(|it| it.sums.digest_of_package(id)) {
             None if self.is_signed => Err(Box::new(Flaw {
                 platform: id.platform.clone(),
-                path: MirrorLayout::new("").records_dir(&self.addr).into(),
+                path: MirrorLayout::new("").records_dir(&self.addr).unchecked().to_owned(),
                 kind: FlawKind::Unsigned,
             })),
             digest => Ok(digest),

@@ -37,8 +37,8 @@ impl MirrorStore {
     pub fn withheld(&self, addr: &ProviderAddr) -> Result<WithheldVersions, StoreError> {
         let dir = self.layout.withheld_dir(addr);
         let mut withheld = WithheldVersions::new();
-        for path in self.tree.files(&dir)? {
-            let name = path.strip_prefix(&dir).ok().and_then(Path::to_str);
+        for path in self.tree.files(dir.unchecked())? {
+            let name = path.strip_prefix(dir.unchecked()).ok().and_then(Path::to_str);
             let Some(version) = name.and_then(MirrorLayout::withheld_version) else {
                 continue;
             };
@@ -70,7 +70,7 @@ impl MirrorStore {
         reason: &Withheld,
     ) -> Result<(), StoreError> {
         let path = self.layout.withheld_note(addr, version);
-        Ok(self.tree.write(&path, reason.render().as_bytes())?)
+        Ok(self.tree.write(path.unchecked(), reason.render().as_bytes())?)
     }
 
     /// Deletes the note about a version that was only held back. Blocks.
@@ -80,7 +80,7 @@ impl MirrorStore {
         addr: &ProviderAddr,
         version: &Version,
     ) -> Result<(), StoreError> {
-        Ok(self.tree.remove(&self.layout.withheld_note(addr, version))?)
+        Ok(self.tree.remove(self.layout.withheld_note(addr, version).unchecked())?)
     }
 
     /// Makes hidden versions available again, with those of their archives that are proved. Clients see
@@ -101,7 +101,7 @@ impl MirrorStore {
         for version in versions {
             let is_known = away.contains(version) || !proofs.records_of(version).is_empty();
             if self.release_version(version, &proofs)? || !is_known {
-                self.tree.remove(&self.layout.withheld_note(addr, version))?;
+                self.tree.remove(self.layout.withheld_note(addr, version).unchecked())?;
             } else {
                 let pruned = Withheld::Pruned { at: jiff::Timestamp::now() };
                 self.withhold(lock, addr, version, &pruned)?;
@@ -123,15 +123,15 @@ impl MirrorStore {
             let id = filed.id(addr, version);
             let archive = self.layout.archive(&id);
             let recorded = proofs.record_of(&id).map(|record| record.sha256);
-            if self.fetch_matching(&archive, recorded)?.is_some() {
+            if self.fetch_matching(archive.unchecked(), recorded)?.is_some() {
                 // A killed run may have copied it back.
-                self.tree.remove(&self.away(&id))?;
+                self.tree.remove(self.away(&id).unchecked())?;
                 is_there = true;
             } else if self.bring_back(&id, proofs)? {
                 is_there = true;
             } else {
                 if self.has_archive(&id) {
-                    self.tree.rename(&archive, &self.away(&id))?;
+                    self.tree.rename(archive.unchecked(), self.away(&id).unchecked())?;
                 }
                 lost.push((id, filed.record.sha256));
             }
@@ -158,7 +158,9 @@ impl MirrorStore {
     /// Moves an archive back if it is the proved one.
     fn bring_back(&self, id: &PackageId, proofs: &ProviderProofs) -> Result<bool, StoreError> {
         let away = self.away(id);
-        let Some(archive) = self.fetch_matching(&away, proofs.digest_of(id).ok().flatten())? else {
+        let Some(archive) =
+            self.fetch_matching(away.unchecked(), proofs.digest_of(id).ok().flatten())?
+        else {
             return Ok(false);
         };
         let is_needed = MirrorLayout::form(&id.version) == Form::PackedAndUnpacked;
@@ -167,7 +169,7 @@ impl MirrorStore {
             unpack(&archive, staged.path(), id.addr.ty())?;
             staged.persist(&target)?;
         }
-        self.tree.rename(&away, &self.layout.archive(id))?;
+        self.tree.rename(away.unchecked(), self.layout.archive(id).unchecked())?;
         Ok(true)
     }
 
@@ -210,18 +212,18 @@ impl MirrorStore {
         // Other programs write them beside the archives.
         for dir in [self.layout.provider_dir(addr), self.layout.network_dir(addr)] {
             let path = dir.join("index.json");
-            if let Some(document) = self.tree.read(&path, DOCUMENT_CAP)? {
+            if let Some(document) = self.tree.read(path.unchecked(), DOCUMENT_CAP)? {
                 let mut left = MirrorIndex::parse(&document).unwrap_or_default();
                 let before = left.versions.len();
                 left.versions.retain(|version| !is_hidden(withheld, version));
                 if left.versions.is_empty() {
-                    self.tree.remove(&path)?;
+                    self.tree.remove(path.unchecked())?;
                 } else if left.versions.len() < before {
-                    self.tree.write(&path, left.render().as_bytes())?;
+                    self.tree.write(path.unchecked(), left.render().as_bytes())?;
                 }
             }
             for (version, _) in withheld.iter().filter(|(_, reason)| reason.is_hidden()) {
-                self.tree.remove(&dir.join(format!("{version}.json")))?;
+                self.tree.remove(dir.join(format!("{version}.json")).unchecked())?;
             }
         }
         Ok(())
@@ -230,13 +232,15 @@ impl MirrorStore {
     fn put_away_place(&self, id: &PackageId, place: &Path) -> Result<(), StoreError> {
         let away = self.away(id);
         if self.tree.size(place)?.is_some() {
-            return Ok(self.tree.rename(place, &away)?);
+            return Ok(self.tree.rename(place, away.unchecked())?);
         }
         // The archive can be unpacked again. Without one, these may be the only files of the package.
         let has_files = self.tree.files(place).is_ok_and(|files| !files.is_empty());
-        if has_files && !self.has_archive(id) && self.tree.size(&away)?.is_none() {
+        if has_files && !self.has_archive(id) && self.tree.size(away.unchecked())?.is_none() {
             let version = self.layout.withheld_dir(&id.addr).join(id.version.to_string());
-            return Ok(self.tree.rename(place, &version.join(id.platform.to_string()))?);
+            return Ok(self
+                .tree
+                .rename(place, version.join(id.platform.to_string()).unchecked())?);
         }
         Ok(self.tree.remove(place)?)
     }
@@ -252,7 +256,7 @@ impl MirrorStore {
             return Ok(BTreeSet::new());
         }
         let there = MirroredProvider::of(&*self.tree, addr)?;
-        let index = self.tree.read(&self.layout.index(addr), DOCUMENT_CAP)?;
+        let index = self.tree.read(self.layout.index(addr).unchecked(), DOCUMENT_CAP)?;
         let index = index.map(|it| MirrorIndex::parse(&it).unwrap_or_default());
         let listed = index.unwrap_or_default().versions;
         let listed = listed.iter().chain(there.documents.keys()).cloned();
@@ -271,7 +275,7 @@ impl MirrorStore {
     /// Notes that a package has been mirrored again after its version was pruned. Blocks.
     pub fn end_pruning(&self, lock: &MirrorLock, id: &PackageId) -> Result<(), StoreError> {
         let note = self.layout.withheld_note(&id.addr, &id.version);
-        match self.withheld_note(&note)? {
+        match self.withheld_note(note.unchecked())? {
             Some(Withheld::Pruned { .. }) => self.release(lock, &id.addr, [&id.version]).map(drop),
             Some(Withheld::Denied { .. } | Withheld::HeldBack { .. }) | None => Ok(()),
         }
@@ -279,7 +283,7 @@ impl MirrorStore {
 
     /// The hidden versions of a provider whose archives are still there. Blocks.
     pub fn put_away_versions(&self, addr: &ProviderAddr) -> Result<BTreeSet<Version>, StoreError> {
-        let files = self.tree.files(&self.layout.withheld_dir(addr))?;
+        let files = self.tree.files(self.layout.withheld_dir(addr).unchecked())?;
         let names = files.iter().filter_map(|path| path.file_name()?.to_str());
         let packages = names.filter_map(|name| MirrorLayout::package_of_archive(addr, name));
         Ok(packages.map(|(version, _)| version).collect())
@@ -295,7 +299,7 @@ impl MirrorStore {
         doomed: &BTreeSet<Version>,
     ) -> Result<(), StoreError> {
         let (proofs, dir) = (self.proofs(addr)?, self.layout.withheld_dir(addr));
-        for path in self.tree.files(&dir)? {
+        for path in self.tree.files(dir.unchecked())? {
             let name = path.file_name().and_then(|it| it.to_str()).unwrap_or_default();
             let package = MirrorLayout::package_of_archive(addr, name);
             if package.is_some_and(|(version, _)| doomed.contains(&version)) {

@@ -111,7 +111,7 @@ async fn is_proved(installer: &Installer<'_>, id: &PackageId) -> Result<bool, Pa
     let h1 = on_blocking_pool(move || {
         // A mirror must not depend on the target of a link.
         let is_own = dir.is_there().unwrap_or(false);
-        is_own.then(|| cache.h1_of_installed(&dir)).flatten()
+        is_own.then(|| cache.h1_of_installed(dir.unchecked())).flatten()
     });
     let Some(h1) = h1.await else {
         return Ok(false);

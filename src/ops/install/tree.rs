@@ -35,7 +35,7 @@ pub struct InstallTreeRequest<'s> {
 
 /// Removes leftovers of killed runs without a cache from data directories.
 fn remove_leftovers(data_dirs: &[RootedPath]) {
-    for dir in data_dirs.iter().filter(|dir| dir.is_dir()) {
+    for dir in data_dirs.iter().filter(|dir| dir.unchecked().is_dir()) {
         if let Err(error) = disk::remove_stale_temps(dir) {
             log::info!("{error}: {}", error.source);
         }

@@ -34,7 +34,8 @@ pub(in crate::ops) async fn install_packages<'a>(
 ) {
     fetcher.reporter.planned(needs.values().map(Vec::len).sum());
     let with_packages = sites.iter().filter(|site| site.account.expects_packages());
-    let data_dirs = with_packages.map(|site| PathBuf::from(&site.account.root.module.data_dir));
+    let data_dirs =
+        with_packages.map(|site| site.account.root.module.data_dir.unchecked().to_owned());
     let work = Work {
         fetcher,
         checks: Semaphore::new(jobs),

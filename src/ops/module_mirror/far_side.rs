@@ -133,7 +133,7 @@ fn next_far_side(
         return Ok(Some(NextFarSide { template, changed, ..NextFarSide::default() }));
     }
     // The run has stored nothing in a new mirror.
-    if tree.directory().is_some_and(|dir| !dir.is_dir()) {
+    if tree.directory().is_some_and(|dir| !dir.unchecked().is_dir()) {
         return Ok(None);
     }
     let inventory = store.module_inventory()?;

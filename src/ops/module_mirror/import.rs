@@ -401,7 +401,7 @@ impl Import<'_> {
             .copy_mirrored(&from, &ServedRepository::new(&tree, "repository"))
             .await
             .map_err(damaged)?;
-        let url = Url::from_file_path(&copy).map_err(|()| ModuleFetchError::BadUrl)?;
+        let url = Url::from_file_path(copy.unchecked()).map_err(|()| ModuleFetchError::BadUrl)?;
         let query = commit.map(|commit| format!("?ref={commit}")).unwrap_or_default();
         let module = RemoteModule::parse_full(&format!("git::{url}{query}"), self.packages.tool);
         let module = module.map_err(|_| ModuleFetchError::BadUrl)?;

@@ -88,7 +88,7 @@ impl<'p> Packages<'p> {
     ) -> Self {
         let store = documents.modules();
         let temporary = RootedPath::new(&request.temporary);
-        if temporary.is_dir() {
+        if temporary.unchecked().is_dir() {
             tell(disk::remove_stale_temps(&temporary).map(drop));
         }
         if request.effect == Effect::Write {
@@ -105,7 +105,7 @@ impl<'p> Packages<'p> {
             turn: Mutex::default(),
             places: SyncMutex::default(),
             repositories: Mutex::default(),
-            scratch: Scratch::new(&temporary),
+            scratch: Scratch::new(temporary.unchecked()),
         }
     }
 
@@ -351,7 +351,7 @@ impl<'p> Packages<'p> {
         on_blocking_pool(unpack).await.map_err(unusable)?;
         refuse_too_large(&dir).await?;
         Ok(Obtained {
-            dir: dir.into(),
+            dir: dir.unchecked().to_owned(),
             prefix: flat_directory(&evidence).ok_or(StoreError::ModuleLocation)?,
             action: Action::Kept,
             origin: Some(ObtainedOrigin::Packed(Box::new(evidence))),
@@ -414,7 +414,7 @@ impl<'p> Packages<'p> {
         refuse_too_large(&dir).await?;
         let mut evidence = ModuleEvidence::of(origin.redacted());
         evidence.identity = Some(identity.clone());
-        Ok((dir.into(), identity, evidence))
+        Ok((dir.unchecked().to_owned(), identity, evidence))
     }
 }
 
@@ -490,6 +490,6 @@ fn unusable(error: ModuleArchiveError) -> ModuleMirrorError {
 /// Fails if the files of a package in the temporary directory exceed the limits.
 pub(super) async fn refuse_too_large(dir: &RootedPath) -> Result<(), ModuleMirrorError> {
     let dir = dir.clone();
-    let checked = on_blocking_pool(move || check_size(&dir)).await;
+    let checked = on_blocking_pool(move || check_size(dir.unchecked())).await;
     Ok(checked.map_err(ModuleInstallError::from)?)
 }

@@ -197,9 +197,9 @@ impl Packages<'_> {
             let archive = self.fetch_file(self.store.archive(&place)).await?;
             self.unpack(source, archive.to_path_buf(), &dir).await?;
             if let Some(identity) = &evidence.identity {
-                expected.check(&dir, identity).await?;
+                expected.check(dir.unchecked(), identity).await?;
             }
-            return Ok(whole(dir.into(), action, evidence.identity));
+            return Ok(whole(dir.unchecked().to_owned(), action, evidence.identity));
         }
         if self.effect == Effect::Preview {
             return Ok(Obtained::planned());
@@ -209,7 +209,7 @@ impl Packages<'_> {
         if fetched.is_err() {
             self.store.remove_empty_dirs(&self.store.archive(&place));
         }
-        fetched.map(|identity| whole(dir.into(), action, Some(identity)))
+        fetched.map(|identity| whole(dir.unchecked().to_owned(), action, Some(identity)))
     }
 
     /// Fetches an archive and unpacks it into `dir`. If it is valid, adds it to the mirror.
@@ -226,7 +226,7 @@ impl Packages<'_> {
         let (file, digest) = self.origins.getter.fetch_archive(module, &staging).await?;
         self.unpack(&module.module, file.path().to_owned(), dir).await?;
         let identity = PackageIdentity::Archive(digest);
-        expected.check(dir, &identity).await?;
+        expected.check(dir.unchecked(), &identity).await?;
         let kept = kept_file(file.path())?;
         // Another run may have added it in the meantime.
         let (_turn, lock) = self.lock().await?;
@@ -282,13 +282,13 @@ impl Packages<'_> {
         refuse_too_large(&dir).await?;
         let identity = commit_of_whole.map(PackageIdentity::Commit);
         if let Some(identity) = &identity {
-            expected.check(&dir, identity).await?;
+            expected.check(dir.unchecked(), identity).await?;
         }
         let action = match change {
             RepositoryChange::Fetched => Action::Mirrored,
             RepositoryChange::Kept => Action::Kept,
         };
-        Ok(whole(dir.into(), action, identity))
+        Ok(whole(dir.unchecked().to_owned(), action, identity))
     }
 
     /// Updates a repository in the mirror, unless its ref points to another commit than the locked
@@ -403,7 +403,7 @@ impl Packages<'_> {
         let got = self.origins.getter.get(module, &dir).await?;
         let identity = got.identity();
         let dir = match got {
-            GotModule::Files(_) => dir.into(),
+            GotModule::Files(_) => dir.unchecked().to_owned(),
             GotModule::Link(there) => there,
         };
         expected.check(&dir, &identity).await?;

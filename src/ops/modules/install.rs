@@ -86,7 +86,7 @@ impl<'i> ModuleInstaller<'i> {
         let mut walk = start_walk(root)?;
         let has_calls = !walk.advance().is_empty();
         if let (true, Some(other)) = (has_calls, occupant) {
-            let dir = root.data_dir.to_path_buf();
+            let dir = root.data_dir.unchecked().to_path_buf();
             return Err(OpError::SharedModules { dir, other: other.dir.clone() });
         }
         let _lock = if has_calls { place.lock(self.reporter).await } else { None };
@@ -185,7 +185,7 @@ impl Follower for Site<'_, '_> {
         let outcome = ModuleOutcome::of_call(&call, version.as_ref(), Action::Installed);
         match result {
             Ok(dir) => {
-                let package = self.place.dir_of(&call.key).into();
+                let package = self.place.dir_of(&call.key).unchecked().to_owned();
                 self.walk.place(&call.key, Some(package), dir, version);
                 self.outcomes.push(outcome);
             }
@@ -225,7 +225,8 @@ impl Site<'_, '_> {
             };
         }
         // Perhaps only the record is wrong.
-        let (own, dir) = (PathBuf::from(place.dir_of(key)), place.name_of(key, &locked.directory));
+        let (own, dir) =
+            (place.dir_of(key).unchecked().to_owned(), place.name_of(key, &locked.directory));
         let is_there = place.is_dir(key, &dir, &record.source);
         match check_installed_files(own.clone(), lock, locked).await {
             Ok(()) if is_there => Installed::Right(ModuleRecord { dir, ..record }, Some(own)),

@@ -116,11 +116,11 @@ impl<'g> ModulePackages<'g> {
         let found = self.find(resolved, &origin, &uses, target, locked).await?;
         if found.dir != *target {
             check_package(&found.received, locked).await?;
-            copy(found.dir.clone().into(), target.to_owned()).await?;
+            copy(found.dir.unchecked().to_owned(), target.to_owned()).await?;
             note_use(&mut *uses.lock().await, Use { dir: target.to_owned(), ..found });
         }
         let package = target.to_owned();
-        let directory = on_blocking_pool(move || subdir.find(&package)).await?;
+        let directory = on_blocking_pool(move || subdir.find(package.unchecked())).await?;
         locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
         Ok(directory)
     }
@@ -208,9 +208,9 @@ impl<'g> ModulePackages<'g> {
             (None, Some(current)) => return Ok(current),
             (None, None) => self.current(resolved, origin, &content).await?,
         };
-        let received = Received::new(got.identity(), target.into());
+        let received = Received::new(got.identity(), target.unchecked().to_owned());
         if matches!(got, GotModule::Files(_)) {
-            on_blocking_pool(move || check_placeable(&content)).await?;
+            on_blocking_pool(move || check_placeable(content.unchecked())).await?;
         }
         put(got, staged, target, compared).await?;
         let placed = Use { dir: target.to_owned(), received, is_current };
@@ -250,9 +250,9 @@ impl<'g> ModulePackages<'g> {
         let identity = got.identity();
         // The user may set up git-lfs before the next run.
         let is_partial = matches!(identity, PackageIdentity::Commit(_))
-            && self.origins.getter.git.lacks_large_files(content).await;
+            && self.origins.getter.git.lacks_large_files(content.unchecked()).await;
         if !is_partial {
-            self.cached.keep(origin, &identity, content).await;
+            self.cached.keep(origin, &identity, content.unchecked()).await;
         }
         Ok(got)
     }
@@ -272,7 +272,7 @@ impl<'g> ModulePackages<'g> {
         let Some(identity) = self.cached.take(origin, getter, content).await else {
             return Ok(None);
         };
-        let received = Received::new(identity, content.into());
+        let received = Received::new(identity, content.unchecked().to_owned());
         let checked = check_package(&received, Some(locked)).await;
         if checked.is_err() {
             disk::remove_dir_all(content)?;
@@ -294,13 +294,15 @@ fn earlier_use(
         None => it.is_current,
     };
     let wanted = || uses.iter().filter(is_wanted);
-    let beside = wanted().find(|it| it.dir.parent() == target.parent());
+    let beside = wanted().find(|it| it.dir.unchecked().parent() == target.unchecked().parent());
     beside.or_else(|| wanted().next()).cloned()
 }
 
 fn note_use(uses: &mut Vec<Use>, new: Use) {
     let what = |it: &Use| (it.received.identity.clone(), it.is_current);
-    let is_alike = |it: &Use| it.dir.parent() == new.dir.parent() && what(it) == what(&new);
+    let is_alike = |it: &Use| {
+        it.dir.unchecked().parent() == new.dir.unchecked().parent() && what(it) == what(&new)
+    };
     if !uses.iter().any(is_alike) {
         uses.push(new);
     }

@@ -32,7 +32,7 @@ pub(in crate::ops) struct ModulesPlace {
 impl ModulesPlace {
     pub(in crate::ops) fn of(root: &RootModule) -> Self {
         let dir = root.data_dir.join("modules");
-        let name = dir.strip_prefix(&root.dir).unwrap_or(&dir);
+        let name = dir.unchecked().strip_prefix(&root.dir).unwrap_or(dir.unchecked());
         Self {
             name: clean_path(&disk::with_slashes(name)),
             root: root.dir.clone(),
@@ -69,7 +69,7 @@ impl ModulesPlace {
     }
 
     fn remove_leftovers(&self) {
-        if self.dir.is_dir()
+        if self.dir.unchecked().is_dir()
             && let Err(error) = disk::remove_stale_temps(&self.dir)
         {
             log::info!("{error}: {}", error.source);
@@ -95,7 +95,8 @@ impl ModulesPlace {
         subdir: &PackageDir,
     ) -> Option<PathBuf> {
         if self.is_own(key, dir) {
-            return (dir == self.name_of(key, subdir)).then(|| self.dir_of(key).into());
+            return (dir == self.name_of(key, subdir))
+                .then(|| self.dir_of(key).unchecked().to_owned());
         }
         let package = if subdir.is_whole() {
             dir
@@ -125,7 +126,7 @@ impl ModulesPlace {
 
     /// The call's own package, if it contains `dir`, a directory in the manifest.
     pub(in crate::ops) fn own_package(&self, key: &CallKey, dir: &str) -> Option<PathBuf> {
-        self.is_own(key, dir).then(|| self.dir_of(key).into())
+        self.is_own(key, dir).then(|| self.dir_of(key).unchecked().to_owned())
     }
 
     /// Whether the manifest's directory for a module from `source` exists. The manifest may be
@@ -143,7 +144,9 @@ impl ModulesPlace {
             real.is_ok_and(|real| [real, way].iter().all(|it| !self.repository.is_replaceable(it)))
         };
         path.is_dir()
-            && ((package.exists_without_links() && self.is_own(key, dir) && is_below(&package))
+            && ((package.exists_without_links()
+                && self.is_own(key, dir)
+                && is_below(package.unchecked()))
                 || (!self.is_own(key, dir) && is_in_repository())
                 || local_directory(source, self.tool).is_some_and(|named| is_below(&named)))
     }
@@ -161,7 +164,7 @@ impl ModulesPlace {
     ) -> Option<&'m ModuleRecord> {
         let record = manifest.records.get(&call.key)?;
         let is_served = record.serves(&call.source, call.constraints.as_ref());
-        let is_whole = !disk::is_incomplete(&self.dir_of(&call.key));
+        let is_whole = !disk::is_incomplete(self.dir_of(&call.key).unchecked());
         (is_served && is_whole && self.is_dir(&call.key, &record.dir, &record.source))
             .then_some(record)
     }
@@ -176,9 +179,11 @@ impl ModulesPlace {
         if !path.is_there()? {
             return Ok(ModulesManifest::default());
         }
-        let bytes = disk::read_capped(&path, MANIFEST_CAP)?;
-        ModulesManifest::parse(&bytes, tool)
-            .map_err(|source| OpError::ModulesManifest { path: path.into(), source })
+        let bytes = disk::read_capped(path.unchecked(), MANIFEST_CAP)?;
+        ModulesManifest::parse(&bytes, tool).map_err(|source| OpError::ModulesManifest {
+            path: path.unchecked().to_owned(),
+            source,
+        })
     }
 
     /// Creates an empty manifest if only `TF_DATA_DIR` shows that the directory is for packages. Later runs
@@ -199,7 +204,7 @@ impl ModulesPlace {
     ) -> Result<(), OpError> {
         let is_bare = before.records.is_empty() && after.records.len() <= 1;
         let (path, text) = (self.path(), after.render());
-        if is_bare || (before == after && path.is_file()) {
+        if is_bare || (before == after && path.unchecked().is_file()) {
             return Ok(());
         }
         on_blocking_pool(move || disk::write_atomically(&path, text.as_bytes())).await?;

@@ -19,7 +19,7 @@ pub(in crate::ops) async fn put(
     let (target, identity) = (target.to_owned(), got.identity());
     let content = staged.path().join("package");
     let files = match &got {
-        GotModule::Files(_) => PathBuf::from(&content),
+        GotModule::Files(_) => content.unchecked().to_owned(),
         GotModule::Link(dir) => dir.clone(),
     };
     let received = Received::new(identity, files);
@@ -51,7 +51,7 @@ pub(in crate::ops) async fn copy(
         let staged = TempDir::create_beside(&target)?;
         let content = staged.path().join("package");
         disk::create_dir_all(&content)?;
-        let way = if from.parent() == target.parent() {
+        let way = if from.parent() == target.unchecked().parent() {
             disk::copy_tree(&from, &content, CopyOptions::VISIBLE_SHARED)?
         } else {
             disk::copy_tree_hashed(&from, &content)?;

@@ -44,7 +44,7 @@ impl Scratch {
 
     /// The path for messages: `<package>/…` for what is here.
     pub(in crate::ops) fn shown(&self, path: &Path) -> PathBuf {
-        match self.dir.get().and_then(|dir| path.strip_prefix(dir.path()).ok()) {
+        match self.dir.get().and_then(|dir| path.strip_prefix(dir.path().unchecked()).ok()) {
             Some(below) => Path::new("<package>").iter().chain(below.iter().skip(1)).collect(),
             None => path.to_owned(),
         }

@@ -68,7 +68,8 @@ async fn install(
     let staged = {
         let dir = request.dir.clone();
         on_blocking_pool(move || {
-            disk::staging_for_dir(&dir).inspect(|staged| remove_leftovers(staged.path()))
+            disk::staging_for_dir(&dir)
+                .inspect(|staged| remove_leftovers(staged.path().unchecked()))
         })
         .await?
     };
@@ -98,13 +99,15 @@ fn remove_leftovers(staged: &Path) {
 /// copies.
 fn place(
     staged: &TempDir,
-    package: &Path,
+    package: &RootedPath,
     subdir: &PackageDir,
     dir: &Path,
 ) -> Result<(), ModuleFetchError> {
-    let module = subdir.under(package);
+    let real = |path: &Path| path.canonicalize().map_err(DiskError::on("read", path));
+    let package = package.checked()?;
     // The directory may be a link in the package.
-    let module = module.canonicalize().map_err(DiskError::on("read", &module))?;
+    let module = real(&subdir.under(package))?;
+    let module = RootedPath::new(real(package)?).at(&module);
     disk::detach(package, &module)?;
     Ok(disk::fill_dir(staged, &module, dir)?)
 }

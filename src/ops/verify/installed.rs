@@ -153,7 +153,7 @@ fn list(
     let (mut checks, mut findings) = (Vec::new(), strays(&store)?);
     let packages = lock.packages(platforms).into_iter();
     for (id, locked) in packages.filter(|(id, _)| !root.overridden.contains_key(&id.addr)) {
-        let dir = PathBuf::from(store.dir(&id));
+        let dir = store.dir(&id).unchecked().to_owned();
         if dir.is_dir() {
             let (store, lock, root) = (store.clone(), locked.clone(), root.name.clone());
             checks.push(Check { id, store, dir, lock, number, root });
@@ -179,7 +179,7 @@ fn strays(store: &InstallStore) -> Result<Vec<Finding>, OpError> {
             None => "its name is invalid, and the tools may take it for that of a provider",
         };
         let subject = id.as_ref().map(Subject::from).unwrap_or_default();
-        Finding::new(FindingKind::Stray, subject).at(&dir).because(reason)
+        Finding::new(FindingKind::Stray, subject).at(dir.unchecked()).because(reason)
     };
     Ok(store.doubles()?.into_iter().map(stray).collect())
 }
@@ -286,7 +286,7 @@ impl Check {
 /// Reports a package whose files are correct but whose plugin is not executable.
 fn not_executable(check: &Check) -> Option<Finding> {
     let plugin = check.store.unexecutable_plugin(&check.id)?;
-    let finding = check.finding(FindingKind::NotExecutable).at(&plugin);
+    let finding = check.finding(FindingKind::NotExecutable).at(plugin.unchecked());
     Some(finding.because("the files are correct, but the tools cannot start the plugin"))
 }
 

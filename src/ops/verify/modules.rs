@@ -143,23 +143,23 @@ impl Check<'_> {
     async fn find(&self) -> Result<Option<Finding>, OpError> {
         let own = self.place.dir_of(self.key);
         let Some(record) = self.record else {
-            let finding = self.finding(FindingKind::Missing).at(&own);
+            let finding = self.finding(FindingKind::Missing).at(own.unchecked());
             let explanation = "the module lock has it, but it is not installed";
             return Ok(Some(finding.because(explanation)));
         };
         if !self.place.exists(&record.dir) {
-            let finding = self.finding(FindingKind::Missing).at(&own);
+            let finding = self.finding(FindingKind::Missing).at(own.unchecked());
             let explanation = "it is recorded as installed, but its directory does not exist";
             return Ok(Some(finding.because(explanation)));
         }
         let (source, locked) = (masked_url(&record.source), self.locked);
         if source != locked.source {
-            let finding = self.finding(FindingKind::Mismatch).at(&own);
+            let finding = self.finding(FindingKind::Mismatch).at(own.unchecked());
             let finding = finding.got(&source).expected(&locked.source);
             return Ok(Some(finding.because("another source is installed")));
         }
         if record.version != locked.version {
-            let finding = self.finding(FindingKind::Mismatch).at(&own);
+            let finding = self.finding(FindingKind::Mismatch).at(own.unchecked());
             let finding = finding.got(&text_of(record.version.as_ref()));
             let finding = finding.expected(&text_of(locked.version.as_ref()));
             return Ok(Some(finding.because("another version is installed")));
@@ -174,7 +174,7 @@ impl Check<'_> {
             package.filter(|_| self.place.is_dir(self.key, &record.dir, &record.source))
         else {
             let finding = self.finding(FindingKind::Mismatch);
-            let finding = finding.at(&self.place.dir_of(self.key)).got(&record.dir);
+            let finding = finding.at(self.place.dir_of(self.key).unchecked()).got(&record.dir);
             let finding = finding.expected(&self.place.name_of(self.key, directory));
             return Ok(Some(finding.because(OTHER_DIRECTORY)));
         };
@@ -285,7 +285,7 @@ impl Installed<'_> {
         };
         let subject = subject(&call.key, &call.source.redacted(), None);
         let finding = Finding::new(FindingKind::Unlocked, subject);
-        Some(finding.at(&self.place.dir_of(&call.key)).because(explanation))
+        Some(finding.at(self.place.dir_of(&call.key).unchecked()).because(explanation))
     }
 
     /// The package of an installed module, if the module was fetched.
@@ -304,7 +304,7 @@ impl Installed<'_> {
         let finding = Finding::new(FindingKind::Missing, subject(key, &source.redacted(), None));
         let explanation =
             "it is not in `modules.json`, so `init` would download the modules that it calls again";
-        Some(finding.at(&self.place.dir_of(below)).because(explanation))
+        Some(finding.at(self.place.dir_of(below).unchecked()).because(explanation))
     }
 
     /// Checks the record of a local call. The tools use the directory in the record and ignore the
@@ -316,7 +316,8 @@ impl Installed<'_> {
         };
         let finding = Finding::new(FindingKind::Mismatch, subject(key, &source.redacted(), None));
         if !record.serves(source, None) {
-            let finding = finding.at(&self.place.dir_of(key)).got(&masked_url(&record.source));
+            let finding =
+                finding.at(self.place.dir_of(key).unchecked()).got(&masked_url(&record.source));
             return Some(finding.expected(source).because("another source is installed"));
         }
         // A link to the directory is not enough: the tools resolve `${path.module}/..` by its text.

@@ -28,7 +28,7 @@ use super::archive_error::ModuleArchiveError;
 use super::format::ModuleFormat;
 use super::target::ModuleTarget;
 use super::{tar, zip};
-use crate::disk::SafePath;
+use crate::disk::{RootedPath, SafePath};
 use crate::package::archive_error::ArchiveError;
 
 /// Held while an xz stream is read, since each may need so much memory.
@@ -60,10 +60,10 @@ impl Default for ModuleLimits {
 pub fn unpack_module(
     path: &Path,
     format: ModuleFormat,
-    dest: &Path,
+    dest: &RootedPath,
     limits: ModuleLimits,
 ) -> Result<(), ModuleArchiveError> {
-    let mut target = ModuleTarget::new(dest, limits);
+    let mut target = ModuleTarget::new(dest, limits)?;
     let turn = || XZ_TURN.lock();
     let _turn = (format == ModuleFormat::TarXz).then(turn);
     match format {

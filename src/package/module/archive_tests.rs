@@ -3,6 +3,7 @@
 use std::io::Write as _;
 use std::path::Path;
 
+use crate::disk::RootedPath;
 use crate::package::*;
 
 /// A tar archive of entries `(name, kind, mode, content)`.
@@ -39,7 +40,7 @@ fn unpacked(bytes: &[u8], format: ModuleFormat) -> Result<tempfile::TempDir, Mod
     std::fs::write(&archive, bytes).unwrap();
     let dest = dir.path().join("out");
     std::fs::create_dir(&dest).unwrap();
-    unpack_module(&archive, format, &dest, small())?;
+    unpack_module(&archive, format, &RootedPath::new(&dest), small())?;
     Ok(dir)
 }
 

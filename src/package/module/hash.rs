@@ -146,7 +146,7 @@ fn unreadable(path: &Path) -> impl Fn(io::Error) -> DirectoryHashError {
 #[cfg(unix)]
 mod tests {
     use super::*;
-    use crate::disk::{CopyOptions, copy_tree};
+    use crate::disk::{CopyOptions, RootedPath, copy_tree};
     use crate::package::h1_of_directory;
     use std::os::unix::fs::symlink;
 
@@ -209,7 +209,8 @@ mod tests {
         symlink("d/x.sh", first.path().join("l")).unwrap();
         symlink("/nowhere", first.path().join("broken")).unwrap();
         let second = tempfile::tempdir().unwrap();
-        copy_tree(first.path(), second.path(), CopyOptions::VISIBLE_SHARED).unwrap();
+        copy_tree(first.path(), &RootedPath::new(second.path()), CopyOptions::VISIBLE_SHARED)
+            .unwrap();
         assert!(hash(&first).is_of_copy(&hash(&second)));
     }
 

@@ -231,6 +231,7 @@ fn is_executable(_: &File) -> bool {
 #[cfg(unix)]
 mod tests {
     use super::*;
+    use crate::disk::RootedPath;
     use crate::package::{ModuleFormat, unpack_module};
     use std::fs;
     use std::os::unix::fs::{PermissionsExt, symlink};
@@ -244,7 +245,7 @@ mod tests {
     fn unpacked(archive: &Path) -> tempfile::TempDir {
         let dir = tempfile::tempdir().unwrap();
         let limits = ModuleLimits::default();
-        unpack_module(archive, ModuleFormat::Zip, dir.path(), limits).unwrap();
+        unpack_module(archive, ModuleFormat::Zip, &RootedPath::new(dir.path()), limits).unwrap();
         dir
     }
 

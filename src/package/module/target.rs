@@ -9,7 +9,7 @@ use super::archive::ModuleLimits;
 use super::archive_error::ModuleArchiveError;
 use super::files::OF_GIT;
 use crate::address::passes_git;
-use crate::disk::{NameProblem, SafePath, create_new_file};
+use crate::disk::{NameProblem, RootedPath, SafePath, create_new_file};
 use crate::package::archive::display_name;
 
 const ANY_EXECUTE: u32 = 0o111;
@@ -24,8 +24,11 @@ pub struct ModuleTarget<'d> {
 }
 
 impl<'d> ModuleTarget<'d> {
-    pub fn new(dest: &'d Path, limits: ModuleLimits) -> Self {
-        Self { dest, limits, entries: 0, bytes: 0, files: 0 }
+    /// Fails if `dest` is a link or there is one on the way. Only files and directories are created
+    /// below it, so that one check is enough.
+    pub fn new(dest: &'d RootedPath, limits: ModuleLimits) -> Result<Self, ModuleArchiveError> {
+        let dest = dest.checked().map_err(|error| write_error(&error.path)(error.source))?;
+        Ok(Self { dest, limits, entries: 0, bytes: 0, files: 0 })
     }
 
     pub(super) fn byte_limit(&self) -> u64 {

@@ -100,12 +100,12 @@ impl Checkout {
         let Tree { submodules, has_names, .. } =
             Tree::read(&repository, commit, &mut self.count).await?;
         let dir = self.directory_of(part.place.clone()).await?;
-        self.write(&repository.workspace, &dir, &commit.to_string()).await?;
+        self.write(&repository.workspace, dir.unchecked(), &commit.to_string()).await?;
         if repository.workspace.lfs.is_empty() {
-            warn_of_pointers(&part.source, &dir);
+            warn_of_pointers(&part.source, dir.unchecked());
         }
         if has_names && !submodules.is_empty() {
-            let described = repository.submodules_in(&dir).await?;
+            let described = repository.submodules_in(dir.unchecked()).await?;
             for (path, commit) in submodules {
                 if let Some(url) = described.url_of(&path)? {
                     let source = part.source.submodule(url, &commit)?;
@@ -129,7 +129,7 @@ impl Checkout {
             let written = tokio::time::timeout(LOOK_AGAIN, &mut writing).await;
             let fetched = workspace.repository().join(FETCHED_BY_FILTER);
             let (dirs, limits) = ([self.dest.clone(), fetched], self.count.limits);
-            let is_within = move || dirs.iter().all(|dir| are_within(dir, limits));
+            let is_within = move || dirs.iter().all(|dir| are_within(dir.unchecked(), limits));
             if !on_blocking_pool(is_within).await {
                 return Err(too_large(limits));
             }
@@ -168,7 +168,7 @@ impl Checkout {
         let path: SafePath = place.parse().map_err(|_| outside())?;
         let dir = self.dest.join(path.under(Path::new("")));
         let prepared = on_blocking_pool(move || {
-            let is_free = !dir.is_there()? || disk::is_free_for_dir(&dir)?;
+            let is_free = !dir.is_there()? || disk::is_free_for_dir(dir.unchecked())?;
             disk::create_dir_all(&dir)?;
             Ok::<_, DiskError>((dir, is_free))
         });

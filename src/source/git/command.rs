@@ -257,7 +257,11 @@ impl GitProgram {
         });
         let is_safe = names.unwrap_or(false);
         Ok(Workspace {
-            working_dir: if is_safe { self.working_dir.clone() } else { dir.path().to_path_buf() },
+            working_dir: if is_safe {
+                self.working_dir.clone()
+            } else {
+                dir.path().unchecked().to_path_buf()
+            },
             dir,
             access: ServerAccess::default(),
             silence: self.silence,
@@ -284,7 +288,7 @@ impl GitProgram {
         let view = dir.join("view");
         disk::remove_dir_all(&view)?;
         if make_view(&remote.source, &view)? {
-            let url = format!("file://{}", view.to_string_lossy().replace('%', "%25"));
+            let url = format!("file://{}", view.unchecked().to_string_lossy().replace('%', "%25"));
             // The longest match wins, so the user's `insteadOf` does not apply to the view.
             let unchanged = format!("[url {0}]\n\tinsteadOf = {0}\n", quoted(&url));
             settings.push_str(&unchanged);
@@ -296,7 +300,7 @@ impl GitProgram {
             secrets: [self.secrets.clone(), secrets_in_address(address.expose())].concat(),
             address: Some(address),
             credentials: Some(remote.credentials),
-            settings: Some(file.into()),
+            settings: Some(file.unchecked().to_owned()),
             environment: self.environment_of(remote, dir)?,
         })
     }
@@ -310,7 +314,7 @@ impl GitProgram {
         if let Some(key) = &remote.source.key {
             let file = dir.join("key");
             write_private(&file, key.expose())?;
-            let file = file.to_string_lossy().replace('\'', r"'\''");
+            let file = file.unchecked().to_string_lossy().replace('\'', r"'\''");
             let ssh = self.ssh_command.as_deref().unwrap_or("ssh");
             environment.push(("GIT_SSH_COMMAND", format!("{ssh} -i '{file}'").into()));
         }
@@ -320,7 +324,8 @@ impl GitProgram {
         if remote.credentials == Credentials::Anonymous {
             let home = dir.join("home");
             disk::create_dir_all(&home)?;
-            let homes = ["HOME", "XDG_CONFIG_HOME"].map(|name| (name, home.as_os_str().into()));
+            let homes =
+                ["HOME", "XDG_CONFIG_HOME"].map(|name| (name, home.unchecked().as_os_str().into()));
             environment.extend(homes);
             environment.push(("GIT_CONFIG_NOSYSTEM", "1".into()));
         }
@@ -404,14 +409,14 @@ impl Workspace {
     pub(super) async fn trace(&self, arguments: &[&str]) -> Result<String, ModuleFetchError> {
         let file = self.dir.path().join("trace");
         let mut command = self.command(arguments);
-        command.env("GIT_TRACE_CURL", &*file);
+        command.env("GIT_TRACE_CURL", file.unchecked());
         command.env("GIT_TRACE_CURL_NO_DATA", "1");
         let sink: Sink<'_> = &mut |_| Ok(());
         let run = self.run(&mut command, Reach::Remote, Input::Nothing, sink);
         if let Err(error) = run.await {
             log::debug!("{error}");
         }
-        let trace = disk::read_capped(&file, TRACE_CAP)?;
+        let trace = disk::read_capped(file.unchecked(), TRACE_CAP)?;
         Ok(String::from_utf8_lossy(&trace).into_owned())
     }
 
@@ -441,7 +446,7 @@ impl Workspace {
         let mut last = None;
         loop {
             tokio::time::sleep(self.silence).await;
-            let dirs = [work_tree.to_owned(), self.repository().join("lfs").into()];
+            let dirs = [work_tree.to_owned(), self.repository().join("lfs").unchecked().to_owned()];
             let size = on_blocking_pool(move || dirs.map(|dir| size_below(&dir, 1))).await;
             if last.replace(size) == Some(size) {
                 return self.stalled("lfs");
@@ -477,8 +482,8 @@ impl Workspace {
         }
         command
             .args(arguments)
-            .current_dir(self.dir.path())
-            .env("GIT_DIR", &*self.repository())
+            .current_dir(self.dir.path().unchecked())
+            .env("GIT_DIR", self.repository().unchecked())
             .env("GIT_NO_LAZY_FETCH", "1")
             .env("GIT_NO_REPLACE_OBJECTS", "1")
             .env("GIT_DEFAULT_REF_FORMAT", "files")
@@ -575,7 +580,10 @@ impl Workspace {
     async fn size(&self) -> u64 {
         const BLOCK: u64 = 4 << 10;
         let [objects, names] = ["objects", "refs"].map(|it| self.repository().join(it));
-        on_blocking_pool(move || size_below(&objects, 0) + size_below(&names, BLOCK)).await
+        on_blocking_pool(move || {
+            size_below(objects.unchecked(), 0) + size_below(names.unchecked(), BLOCK)
+        })
+        .await
     }
 }
 
@@ -671,9 +679,9 @@ mod tests {
         };
         let workspace = program.workspace(None).await.unwrap();
         let packs = workspace.repository().join("objects/pack");
-        fs::create_dir_all(&packs).unwrap();
+        fs::create_dir_all(packs.unchecked()).unwrap();
         for (sent, is_too_much) in [("abc", false), ("abcd", true)] {
-            fs::write(packs.join("tmp_pack_1"), sent).unwrap();
+            fs::write(packs.join("tmp_pack_1").unchecked(), sent).unwrap();
             let error = workspace.limit_exceeded(&Heard::now(), "clone").await;
             let is_large = matches!(error, ModuleFetchError::LargeHistory { limit: 3 });
             assert_eq!(is_large, is_too_much, "{error}");
@@ -683,7 +691,7 @@ mod tests {
     #[tokio::test]
     async fn directories_of_names_count_for_the_size() {
         let workspace = GitProgram::default().workspace(None).await.unwrap();
-        fs::create_dir_all(workspace.repository().join("refs/tags/a/b")).unwrap();
+        fs::create_dir_all(workspace.repository().join("refs/tags/a/b").unchecked()).unwrap();
         assert_eq!(workspace.size().await, 12 << 10);
     }
 }

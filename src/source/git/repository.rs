@@ -78,7 +78,7 @@ impl GitProgram {
         arguments.extend(depth.as_deref());
         arguments.extend(branch.as_deref());
         let dir = workspace.clone_dir();
-        let dir = dir.to_string_lossy();
+        let dir = dir.unchecked().to_string_lossy();
         arguments.extend(["--", workspace.address(), &dir]);
         match workspace.git(Reach::Remote, &arguments, Input::Nothing).await {
             Err(error) if branch.is_some() && error.is_about_git_ref() => {
@@ -86,7 +86,7 @@ impl GitProgram {
             }
             cloned => cloned?,
         };
-        let head = disk::read_capped(&workspace.repository().join("HEAD"), HEAD_CAP)?;
+        let head = disk::read_capped(workspace.repository().join("HEAD").unchecked(), HEAD_CAP)?;
         let head = head_of(exact(&head)?);
         let repository = Repository { workspace, head, mirrored: BTreeSet::new() };
         repository.check_indexes().await?;

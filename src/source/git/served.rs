@@ -16,7 +16,7 @@
 //! with what would be written.
 
 use std::collections::BTreeSet;
-use std::fs::{self, File};
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -162,7 +162,7 @@ impl ServedRepository {
         let (names, text) = (workspace.repository().join(NAMES), refs.packed_for_clone());
         let served = self.clone();
         let packs = on_blocking_pool(move || {
-            fs::write(&names, text).map_err(DiskError::on("write", &names))?;
+            names.write(text)?;
             served.packs()
         });
         let mut mirrored = BTreeSet::new();
@@ -215,7 +215,7 @@ impl ServedRepository {
         let create = |dir: &RootedPath| {
             DIRECTORIES.iter().try_for_each(|name| disk::create_dir_all(&dir.join(name)))
         };
-        if is_dir(dir) {
+        if is_dir(dir.unchecked()) {
             create(dir)?;
             return self.fill(packs, refs);
         }
@@ -267,7 +267,7 @@ impl ServedRepository {
         let mut is_new = false;
         for name in names_of_packs(packs)? {
             if !self.has_pack(packs, &name)? {
-                self.copy(&packs.dir.join(&name), &self.dir.join(PACKS).join(&name))?;
+                self.copy(packs.dir.join(&name).unchecked(), &self.dir.join(PACKS).join(&name))?;
                 is_new = true;
             }
         }
@@ -279,11 +279,13 @@ impl ServedRepository {
     /// come from the mirror.
     fn has_pack(&self, packs: &OwnPacks, name: &str) -> Result<bool, DiskError> {
         let (own, path) = (packs.dir.join(name), self.dir.join(PACKS).join(name));
-        let size = own.metadata().map_err(DiskError::on("read", &own))?.len();
+        let size =
+            own.unchecked().metadata().map_err(DiskError::on("read", own.unchecked()))?.len();
         if self.tree.size(&path)? != Some(size) {
             return Ok(false);
         }
-        let is_same = || Ok(disk::sha256(&own)? == disk::sha256(&self.tree.fetch(&path)?)?);
+        let is_same =
+            || Ok(disk::sha256(own.unchecked())? == disk::sha256(&self.tree.fetch(&path)?)?);
         if packs.mirrored.contains(name) { Ok(true) } else { is_same() }
     }
 
@@ -402,12 +404,15 @@ impl Repository {
 
     pub(super) fn pack_files(&self) -> Result<Vec<PathBuf>, DiskError> {
         let packs = self.packs();
-        Ok(packs_in(&packs)?.iter().map(|name| packs.dir.join(name).into()).collect())
+        Ok(packs_in(&packs)?
+            .iter()
+            .map(|name| packs.dir.join(name).unchecked().to_owned())
+            .collect())
     }
 
     /// Packs loose objects, which come from plain web servers.
     async fn pack_loose_objects(&self) -> Result<(), ModuleFetchError> {
-        let names = disk::file_names(&self.workspace.repository().join("objects"))?;
+        let names = disk::file_names(self.workspace.repository().join("objects").unchecked())?;
         if names.iter().any(|name| name.len() == 2) {
             let repack = ["repack", "-d", "-q"];
             self.workspace.git(Reach::Local, &repack, Input::Nothing).await?;
@@ -444,10 +449,10 @@ fn packs_list(packs: &[String]) -> String {
 
 /// The names of the packs. The directory may be missing.
 fn packs_in(packs: &OwnPacks) -> Result<Vec<String>, DiskError> {
-    if !is_dir(&packs.dir) {
+    if !is_dir(packs.dir.unchecked()) {
         return Ok(Vec::new());
     }
-    let mut names = disk::file_names(&packs.dir)?;
+    let mut names = disk::file_names(packs.dir.unchecked())?;
     names.retain(|name| is_pack(name));
     names.sort_unstable();
     Ok(names)

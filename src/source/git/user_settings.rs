@@ -38,7 +38,8 @@ impl GitProgram {
 
     async fn list_settings(&self) -> Result<UserSettings, ModuleFetchError> {
         let workspace = self.empty_workspace().await?;
-        let all = parse(&workspace.git_in_working_dir(&LIST, &workspace.repository()).await?);
+        let all =
+            parse(&workspace.git_in_working_dir(&LIST, workspace.repository().unchecked()).await?);
         if !all.iter().any(|(key, _)| key.starts_with("includeif.gitdir")) {
             return Ok(UserSettings { all, of_checkout: Vec::new() });
         }
@@ -46,8 +47,8 @@ impl GitProgram {
         // text of `GIT_DIR`, so it can name the private repository by way of the checkout.
         workspace.git(Reach::Local, &["init", "--quiet", "--template="], Input::Nothing).await?;
         let repository = workspace.repository();
-        let elsewhere = parse(&workspace.git_in_working_dir(&LIST, &repository).await?);
-        let in_checkout = path_by_way_of(&self.working_dir, &repository);
+        let elsewhere = parse(&workspace.git_in_working_dir(&LIST, repository.unchecked()).await?);
+        let in_checkout = path_by_way_of(&self.working_dir, repository.unchecked());
         let all = parse(&workspace.git_in_working_dir(&LIST, &in_checkout).await?);
         let is_added = |it: &&Setting| !elsewhere.contains(it) && !it.0.starts_with("include");
         let of_checkout = all.iter().filter(is_added).cloned().collect();

@@ -90,7 +90,7 @@ impl ModuleBucket {
             let hint = "for an archive without a known extension, add `?archive=zip` or another format to the module source";
             return Err(ExitCode::NotFound.error(error).hint(hint).into());
         }
-        let mut target = ModuleTarget::new(dest, limits);
+        let mut target = ModuleTarget::new(dest, limits)?;
         // Before anything is downloaded.
         for object in &found {
             target.count_entry()?;
@@ -100,7 +100,7 @@ impl ModuleBucket {
         let files = stream::iter(files).map(|file| self.fill(file));
         files.buffer_unordered(OBJECTS_AT_ONCE).try_collect::<()>().await?;
         target.finish()?;
-        let dir = dest.to_path_buf();
+        let dir = dest.unchecked().to_path_buf();
         let digest = on_blocking_pool(move || digest_of_module(&dir)).await;
         Ok(digest.map_err(|error| error.exit_code().error(error.to_string()))?)
     }

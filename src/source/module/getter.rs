@@ -117,7 +117,7 @@ impl ModuleGetter {
         let identity = got.identity();
         let (subdirs, dest) = (subdirs.to_vec(), dest.to_owned());
         on_blocking_pool(move || {
-            let mut from = whole.path().to_path_buf();
+            let mut from = whole.path().unchecked().to_path_buf();
             for subdir in subdirs {
                 from = find_subdir(&from, &subdir)?.under(&from);
             }
@@ -257,7 +257,8 @@ pub fn refusal(getter: &str) -> ModuleFetchError {
 }
 
 /// Moves everything in `from` to the empty directory `to` on the same file system.
-fn move_children(from: &Path, to: &Path) -> Result<(), ModuleFetchError> {
+fn move_children(from: &Path, to: &RootedPath) -> Result<(), ModuleFetchError> {
+    let to = to.checked()?;
     let unreadable = || DiskError::on("read the directory", from);
     for entry in fs::read_dir(from).map_err(unreadable())? {
         let name = entry.map_err(unreadable())?.file_name();

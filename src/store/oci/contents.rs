@@ -153,13 +153,13 @@ impl Known {
                 document.archives.insert(id.platform, entry);
             }
             if !document.archives.is_empty() {
-                let path = layout.version_document(addr, &version).into();
+                let path = layout.version_document(addr, &version).unchecked().to_owned();
                 contents.insert(path, text(document.render()));
                 versions.versions.insert(version);
             }
         }
         if !versions.versions.is_empty() {
-            contents.insert(layout.index(addr).into(), text(versions.render()));
+            contents.insert(layout.index(addr).unchecked().to_owned(), text(versions.render()));
         }
         if self.is_for_tools() {
             self.add_odd_versions(addr, contents);
@@ -176,7 +176,10 @@ impl Known {
     fn add_odd_versions(&self, addr: &ProviderAddr, contents: &mut Contents) {
         let layout = MirrorLayout::new("");
         for version in self.odd_versions::<Version>(ArtifactType::Provider) {
-            contents.insert(layout.version_document(addr, &version).into(), text(String::new()));
+            contents.insert(
+                layout.version_document(addr, &version).unchecked().to_owned(),
+                text(String::new()),
+            );
         }
         // OpenTofu takes `2` for 2.0.0, which it does not find then.
         let is_loose = |tag: &&String| {
@@ -184,7 +187,7 @@ impl Known {
             is_version && version_of_tag::<Version>(tag).is_none()
         };
         for tag in self.tags.keys().filter(is_loose) {
-            let dir = PathBuf::from(layout.provider_dir(addr));
+            let dir = layout.provider_dir(addr).unchecked().to_owned();
             contents.insert(dir.join(tag), text(String::new()));
         }
     }
@@ -299,11 +302,12 @@ fn add_package(id: &PackageId, image: &Arc<PulledManifest>, contents: &mut Conte
     let records = layout.records_dir(&id.addr);
     add_layers(image, ArtifactType::Target, contents, |layer| {
         if layer.is_package() {
-            return Some(layout.archive(id).into());
+            return Some(layout.archive(id).unchecked().to_owned());
         }
         let record = Path::new(&id.version.to_string()).join(layer.name()?);
         let (version, platform, _) = MirrorLayout::package_of_record(&record)?;
-        (version == id.version && platform == id.platform).then(|| records.join(record).into())
+        (version == id.version && platform == id.platform)
+            .then(|| records.join(record).unchecked().to_owned())
     });
 }
 

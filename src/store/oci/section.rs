@@ -64,7 +64,7 @@ impl Section {
     /// The directory of the section.
     pub(super) fn dir(&self) -> PathBuf {
         match self {
-            Self::Provider(addr) => MirrorLayout::new("").provider_dir(addr).into(),
+            Self::Provider(addr) => MirrorLayout::new("").provider_dir(addr).unchecked().to_owned(),
             Self::Module(addr) => {
                 let dir = Path::new(DIRECTORIES[0]).join(addr.hostname().for_comparison());
                 dir.join(addr.namespace()).join(addr.name()).join(addr.target_system())
@@ -114,7 +114,7 @@ fn in_provider(
         return Ok(None);
     };
     let id = PackageId { addr: addr.clone(), version, platform };
-    if name.is_none() && *MirrorLayout::new("").archive(&id) != *path {
+    if name.is_none() && MirrorLayout::new("").archive(&id).unchecked() != path {
         return Ok(None);
     }
     Ok(Some(Home::Layer(Layer { tag: tag_of_package(&id)?, kind: ArtifactType::Target, name })))

@@ -58,7 +58,10 @@ fn dirs_of(name: &str) -> Vec<PathBuf> {
         section @ Section::Module(_) => vec![section.dir()],
         Section::Provider(addr) => {
             let layout = MirrorLayout::new("");
-            vec![layout.provider_dir(&addr).into(), layout.network_dir(&addr).into()]
+            vec![
+                layout.provider_dir(&addr).unchecked().to_owned(),
+                layout.network_dir(&addr).unchecked().to_owned(),
+            ]
         }
     }
 }
@@ -318,7 +321,7 @@ impl FileTree for OciTree {
             let to = if file == path { target.clone() } else { target.join(below) };
             self.download(&file, &item, &to)?;
         }
-        Ok(LocalCopy::copy(target, home))
+        Ok(LocalCopy::copy(target.unchecked(), home))
     }
 
     fn write_all(&self, files: &[(&Path, &[u8])]) -> Result<(), DiskError> {

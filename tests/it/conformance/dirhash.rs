@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 
+use provender::disk::RootedPath;
 use provender::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender::package::{ArchiveError, h1_of_directory, h1_of_zip, inspect, unpack};
 use serde_json::Value;
@@ -34,7 +35,7 @@ fn zip(case: &Value) -> Result<(), String> {
     hash_is(h1_of_zip(&path), h1)?;
 
     let directory = tempfile::tempdir().unwrap();
-    let unpacked = unpack(&path, directory.path(), "demo");
+    let unpacked = unpack(&path, &RootedPath::new(directory.path()), "demo");
     let inspected = inspect(&path, "demo");
     same(
         &inspected.as_ref().map_err(ToString::to_string),

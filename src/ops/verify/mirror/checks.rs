@@ -116,7 +116,7 @@ impl<'c> Checks<'c> {
             (None, _) if self.state.unreadable.contains(&key.0) => Vec::new(),
             (None, _) if self.listed(key).is_some() => vec![
                 Finding::new(FindingKind::Missing, &id)
-                    .at(&self.state.layout.records_dir(&id.addr))
+                    .at(self.state.layout.records_dir(&id.addr).unchecked())
                     .because("the archive has no record, so `provender mirror` will not list it"),
             ],
             (None, Some(_)) if self.is_unsigned(key) => vec![
@@ -136,7 +136,12 @@ impl<'c> Checks<'c> {
         let right = &self.facts.get(&id).and_then(sound)?.h1_zip;
         let wrong = Some(&record.h1).filter(|h1| *h1 != right)?;
         let path = self.state.layout.record(&id, record.sha256);
-        Some(Finding::new(FindingKind::Mismatch, &id).at(&path).got(wrong).expected(right))
+        Some(
+            Finding::new(FindingKind::Mismatch, &id)
+                .at(path.unchecked())
+                .got(wrong)
+                .expected(right),
+        )
     }
 
     /// Reports an archive that nothing describes.
@@ -245,10 +250,10 @@ impl<'c> Checks<'c> {
         let id = self.state.id(key);
         let unpacked = self.state.layout.unpacked(&id);
         let is_on_disk = self.state.store.tree().directory().is_some();
-        let is_needed = is_on_disk && unpacked.parent() == path.parent();
+        let is_needed = is_on_disk && unpacked.unchecked().parent() == path.parent();
         (is_needed && !self.state.there.unpacked.contains_key(key)).then(|| {
             Finding::new(FindingKind::Missing, &id)
-                .at(&unpacked)
+                .at(unpacked.unchecked())
                 .because("the tools do not find archives of versions with upper-case letters, so they need the unpacked files")
         })
     }
@@ -266,7 +271,7 @@ impl<'c> Checks<'c> {
             Some(contents) if contents.h1_directory == *h1 => {
                 let dir = self.state.store.tree().directory()?.join(path);
                 // Hashing the files has reported what cannot be read.
-                let page = MirrorStore::page_in(&dir).ok()??;
+                let page = MirrorStore::page_in(dir.unchecked()).ok()??;
                 Some(finding(FindingKind::Stray).got(&page).because("a web server could show or run this file"))
             }
             Some(contents) => Some(

@@ -32,12 +32,12 @@ pub(in crate::ops) fn absent_archives(state: &ProviderState) -> Vec<Finding> {
         // A recorded package is only found under its exact name.
         let usual = state.layout.archive(&state.id(key));
         let there = state.there.archives.get(key);
-        !there.is_some_and(|path| **path == *usual || state.record(key).is_none())
+        !there.is_some_and(|path| **path == *usual.unchecked() || state.record(key).is_none())
     });
     let finding = |(key, why): ((Version, Platform), &'static str)| {
         let id = state.id(&key);
         let path = state.layout.archive(&id);
-        Finding::new(FindingKind::Missing, &id).at(&path).because(why)
+        Finding::new(FindingKind::Missing, &id).at(path.unchecked()).because(why)
     };
     named.into_iter().map(finding).collect()
 }

@@ -116,7 +116,8 @@ impl ProviderState {
         let unrecorded: Vec<_> = archives.filter(|key| self.record(key).is_none()).collect();
         for key in unrecorded {
             let path = self.layout.version_document(&self.addr, &key.0);
-            let document = self.store.document(&path, VersionDocument::parse).ok().flatten();
+            let document =
+                self.store.document(path.unchecked(), VersionDocument::parse).ok().flatten();
             if document.as_ref().is_some_and(|it| it.archives.contains_key(&key.1)) {
                 self.doubted.insert(key.0.clone());
             }
@@ -187,7 +188,7 @@ impl ProviderState {
     /// The size of an archive as the tools see it, which follow links.
     pub(in crate::ops) fn size(&self, path: &Path) -> u64 {
         let tree = self.store.tree();
-        let target = || Some(tree.directory()?.join(path).metadata().ok()?.len());
+        let target = || Some(tree.directory()?.join(path).unchecked().metadata().ok()?.len());
         tree.size(path).ok().flatten().or_else(target).unwrap_or_default()
     }
 
@@ -219,13 +220,15 @@ impl ProviderState {
     /// The path that the document of a version has, or should have.
     pub(in crate::ops) fn document_path(&self, version: &Version) -> PathBuf {
         let there = self.there.documents.get(version).cloned();
-        there.unwrap_or_else(|| self.layout.version_document(&self.addr, version).into())
+        there.unwrap_or_else(|| {
+            self.layout.version_document(&self.addr, version).unchecked().to_owned()
+        })
     }
 
     /// The path that the index has, or should have.
     pub(in crate::ops) fn index_path(&self) -> PathBuf {
         let there = self.there.index.clone();
-        there.unwrap_or_else(|| self.layout.index(&self.addr).into())
+        there.unwrap_or_else(|| self.layout.index(&self.addr).unchecked().to_owned())
     }
 
     /// Whether the mirror has a package that the tools read as this version, because they

@@ -6,6 +6,7 @@ use std::io::Write;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use provender::address::{ModuleSource, Tool};
+use provender::disk::RootedPath;
 use provender::document::{
     AvailableModuleVersions, ModuleDownloadResponse, ModuleLock, ModulesManifest,
 };
@@ -142,7 +143,7 @@ pub(super) fn module_archive(input: &[u8]) {
         let place = directory.path().join("place");
         fs::write(&path, bytes).expect("it can be filled");
         fs::create_dir(&place).expect("it can be made");
-        let _ = told(unpack_module(&path, format, &place, limits));
+        let _ = told(unpack_module(&path, format, &RootedPath::new(&place), limits));
         let names = fs::read_dir(directory.path()).expect("it is there");
         assert_eq!(names.count(), 2, "something beside the archive and its place");
     }

@@ -6,6 +6,7 @@ use std::time::{Duration, SystemTime};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use provender::disk::RootedPath;
 use provender::document::SigningKey;
 use provender::package::{h1_of_directory, h1_of_zip, inspect, unpack, verify_detached};
 
@@ -51,7 +52,7 @@ pub(super) fn archive(input: &[u8]) {
     fs::write(&path, input).expect("it can be filled");
     let h1 = told(h1_of_zip(&path));
     let inspected = told(inspect(&path, "demo"));
-    let unpacked = told(unpack(&path, &place, "demo"));
+    let unpacked = told(unpack(&path, &RootedPath::new(&place), "demo"));
     assert_eq!(inspected, unpacked);
     let names = fs::read_dir(directory.path()).expect("it is there");
     assert!(names.count() <= 2, "something beside the archive and its place");
