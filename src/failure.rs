@@ -1,10 +1,19 @@
-//! The interface of all errors: an exit code and hints, in addition to the message.
+//! Errors: [`Diagnostic`], its exit code and its hints.
 //!
 //! Floor 0. An error describes what is wrong. Hints are separate, so that they can be printed after
-//! the message and its causes.
+//! the message and its causes. An error has a type of its own only if a caller matches on it; that
+//! type implements [`Classify`].
+
+mod diagnostic;
+mod hint;
 
 use std::error::Error;
 use std::fmt;
+use std::sync::Arc;
+
+pub use diagnostic::{Citation, Diagnostic, Location, ResultExt, Scope};
+pub(crate) use hint::hint;
+pub use hint::{CommandLine, Hint, RootOption};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum ExitCode {
@@ -103,69 +112,73 @@ impl ExitCode {
     }
 }
 
-/// What follows from an error.
+/// The exit code and the hints of a typed error.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Advice {
+pub struct Classification {
     /// If this is the only failure.
     pub exit_code: ExitCode,
-    /// Each is an action, with literals in backticks and without a final period.
-    pub hints: Vec<String>,
+    pub hints: Vec<Hint>,
 }
 
 impl ExitCode {
-    /// An error that nothing matches.
-    pub fn error(self, message: impl Into<String>) -> PlainError {
-        PlainError { message: message.into(), advice: self.into() }
-    }
-
-    pub fn hint(self, hint: impl Into<String>) -> Advice {
+    /// This exit code with one hint.
+    pub fn hint(self, hint: impl Into<Hint>) -> Classification {
         self.hints([hint])
     }
 
-    pub fn hints(self, hints: impl IntoIterator<Item: Into<String>>) -> Advice {
-        Advice { exit_code: self, hints: hints.into_iter().map(Into::into).collect() }
+    /// This exit code with any number of hints.
+    pub fn hints(self, hints: impl IntoIterator<Item: Into<Hint>>) -> Classification {
+        Classification { exit_code: self, hints: hints.into_iter().map(Into::into).collect() }
     }
 }
 
 /// Without hints.
-impl From<ExitCode> for Advice {
+impl From<ExitCode> for Classification {
     fn from(exit_code: ExitCode) -> Self {
         Self { exit_code, hints: Vec::new() }
     }
 }
 
-/// An error with an exit code and hints for the user.
-pub trait Failure: Error {
-    fn advice(&self) -> Advice;
+/// A typed error that `?` converts to a [`Diagnostic`].
+pub trait Classify: Error {
+    /// The exit code and the hints.
+    fn classify(&self) -> Classification;
 
+    /// The exit code if this is the only failure.
     fn exit_code(&self) -> ExitCode {
-        self.advice().exit_code
+        self.classify().exit_code
     }
 
-    fn hints(&self) -> Vec<String> {
-        self.advice().hints
+    /// What the user can do.
+    fn hints(&self) -> Vec<Hint> {
+        self.classify().hints
     }
-}
 
-/// An error that is written in full where it arises, because nothing matches it.
-#[derive(Debug, Clone, thiserror::Error)]
-#[error("{message}")]
-pub struct PlainError {
-    message: String,
-    advice: Advice,
-}
-
-impl PlainError {
-    #[must_use]
-    pub fn hint(mut self, hint: impl Into<String>) -> Self {
-        self.advice.hints.push(hint.into());
-        self
+    /// Copies message, causes, exit code and hints. Override it to add a location, or to keep that
+    /// of a [`Diagnostic`] in a transparent variant.
+    fn to_diagnostic(&self) -> Diagnostic {
+        let Classification { exit_code, hints } = self.classify();
+        Diagnostic::from_error(exit_code, &self).with_hints(hints)
     }
 }
 
-impl Failure for PlainError {
-    fn advice(&self) -> Advice {
-        self.advice.clone()
+impl<E: Classify> Classify for Box<E> {
+    fn classify(&self) -> Classification {
+        E::classify(self)
+    }
+
+    fn to_diagnostic(&self) -> Diagnostic {
+        E::to_diagnostic(self)
+    }
+}
+
+impl<E: Classify> Classify for Arc<E> {
+    fn classify(&self) -> Classification {
+        E::classify(self)
+    }
+
+    fn to_diagnostic(&self) -> Diagnostic {
+        E::to_diagnostic(self)
     }
 }
 

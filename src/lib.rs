@@ -36,7 +36,7 @@
 //! | 1 | [`document`], [`disk`], [`process`] | formats without I/O; atomic writes, locks, safe paths; child processes |
 //! | 0 | [`address`], [`version`], [`mod@hash`], [`secret`], [`failure`] | values that are always valid |
 //!
-//! Every module may use [`failure`], the interface of all errors, and [`secret`], which masks
+//! Every module may use [`failure`], the type of all errors, and [`secret`], which masks
 //! secrets in output.
 //!
 //! # Where to start

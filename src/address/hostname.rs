@@ -18,7 +18,7 @@ use std::sync::Arc;
 use url::Url;
 
 use super::idn::{self, Idn};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 const HTTPS_PORT: u16 = 443;
 
@@ -182,8 +182,8 @@ pub enum HostnameError {
     Characters(String),
 }
 
-impl Failure for HostnameError {
-    fn advice(&self) -> Advice {
+impl Classify for HostnameError {
+    fn classify(&self) -> Classification {
         match self {
             Self::Url(text) => ExitCode::Usage.hints(url_hint(text)),
             Self::Punycode { label, .. } => ExitCode::Usage.hints(plain_label_hint(label)),

@@ -1,7 +1,7 @@
 //! Errors of module sources, and what to write instead.
 
 use super::{Hostname, HostnameError};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 /// Each variant holds the text as given.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -43,8 +43,8 @@ pub enum ModuleSourceError {
     Query(String),
 }
 
-impl Failure for ModuleSourceError {
-    fn advice(&self) -> Advice {
+impl Classify for ModuleSourceError {
+    fn classify(&self) -> Classification {
         match self {
             Self::Unrecognised(text) => ExitCode::Usage.hint(unrecognised_hint(text)),
             Self::UnusualShorthand(_) => ExitCode::Usage
@@ -52,7 +52,7 @@ impl Failure for ModuleSourceError {
             Self::SubdirInFragment(_) => {
                 ExitCode::Usage.hint("remove the fragment, or write its slashes as `%2F`")
             }
-            Self::Host { source, .. } | Self::EncodedHost { source, .. } => source.advice(),
+            Self::Host { source, .. } | Self::EncodedHost { source, .. } => source.classify(),
             Self::TargetSystem { .. } => {
                 ExitCode::Usage.hint("use only lower-case letters and digits for the target system")
             }

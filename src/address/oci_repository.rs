@@ -10,7 +10,7 @@ use std::str::FromStr;
 use url::Url;
 
 use super::ProviderAddr;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::secret::masked_url;
 
 const LONGEST_NAME: usize = 255;
@@ -41,8 +41,8 @@ pub enum OciNameError {
     Ambiguous(String),
 }
 
-impl Failure for OciNameError {
-    fn advice(&self) -> Advice {
+impl Classify for OciNameError {
+    fn classify(&self) -> Classification {
         match self {
             Self::NotARepository(_) | Self::Template(_) => ExitCode::Usage.into(),
             Self::Ambiguous(_) => ExitCode::Usage.hint("put a slash or a dot between the names"),

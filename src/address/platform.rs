@@ -10,7 +10,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::{Arc, LazyLock};
 
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 /// An operating system and an architecture, in Go's names. `Display` prints exactly the text that
 /// was parsed.
@@ -117,8 +117,8 @@ impl fmt::Display for Platform {
 #[error("`{0}` is not a platform; expected OS_ARCH, e.g. `linux_amd64`")]
 pub struct PlatformError(pub String);
 
-impl Failure for PlatformError {
-    fn advice(&self) -> Advice {
+impl Classify for PlatformError {
+    fn classify(&self) -> Classification {
         let guess = self.0.trim().to_ascii_lowercase().replace(['/', '-'], "_");
         let guess = guess.parse().map(|it: Platform| Platform::new(go_os(it.os()), it.arch()));
         let example = guess.unwrap_or_else(|_| Platform::current());

@@ -1,7 +1,7 @@
 //! Errors of provider addresses, and what to write instead.
 
 use super::HostnameError;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 /// Each variant holds the text as given.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -31,11 +31,11 @@ pub enum ProviderAddrError {
     NotCanonical { text: String, canonical: String },
 }
 
-impl Failure for ProviderAddrError {
-    fn advice(&self) -> Advice {
+impl Classify for ProviderAddrError {
+    fn classify(&self) -> Classification {
         match self {
             Self::Shape(text) => ExitCode::Usage.hints(shape_hint(text)),
-            Self::Host { source, .. } => source.advice(),
+            Self::Host { source, .. } => source.classify(),
             Self::Namespace { namespace, .. } => ExitCode::Usage.hint(part_hint(namespace)),
             Self::Type { ty, .. } => ExitCode::Usage.hint(part_hint(ty)),
             Self::TypePrefix { text, ty, .. } => ExitCode::Usage.hints(prefix_hint(text, ty)),

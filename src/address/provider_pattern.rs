@@ -5,7 +5,7 @@ use std::fmt;
 
 use super::provider_part::{namespace_part, type_part};
 use super::{Hostname, HostnameError, ProviderAddr, Tool};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 pub(super) const WILDCARD: &str = "*";
 
@@ -119,8 +119,8 @@ pub enum ProviderPatternError {
     Wildcard(String),
 }
 
-impl Failure for ProviderPatternError {
-    fn advice(&self) -> Advice {
+impl Classify for ProviderPatternError {
+    fn classify(&self) -> Classification {
         ExitCode::Usage.into()
     }
 }

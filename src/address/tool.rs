@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub enum Tool {
@@ -61,8 +61,8 @@ impl FromStr for Tool {
 #[error("`{0}` is neither `terraform` nor `tofu`")]
 pub struct ToolError(pub String);
 
-impl Failure for ToolError {
-    fn advice(&self) -> Advice {
+impl Classify for ToolError {
+    fn classify(&self) -> Classification {
         ExitCode::Usage.into()
     }
 }

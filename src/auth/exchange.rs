@@ -4,7 +4,7 @@
 use url::Url;
 
 use crate::document::oauth::{TokenResponse, TokenResponseError};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::http::{Client, HttpError, PostRequest};
 use crate::secret::RedactedUrl;
 
@@ -19,10 +19,10 @@ pub enum ExchangeError {
     Answer { endpoint: RedactedUrl, source: TokenResponseError },
 }
 
-impl Failure for ExchangeError {
-    fn advice(&self) -> Advice {
+impl Classify for ExchangeError {
+    fn classify(&self) -> Classification {
         let exit_code = match self {
-            Self::Request(error) => return error.advice(),
+            Self::Request(error) => return error.classify(),
             Self::Answer { source, .. } => match source {
                 TokenResponseError::Refused(_)
                 | TokenResponseError::Redirected { refusal: Some(_) } => ExitCode::Authentication,

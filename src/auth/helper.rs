@@ -16,7 +16,7 @@ use crate::address::Hostname;
 use crate::config::cli_config::HelperSetting;
 use crate::document::CredentialsResponse;
 use crate::document::oauth::clean;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::secret::Secret;
 
 /// The name of this program in `credentials_helper` blocks.
@@ -50,8 +50,8 @@ pub enum HelperError {
     Malformed { name: String },
 }
 
-impl Failure for HelperError {
-    fn advice(&self) -> Advice {
+impl Classify for HelperError {
+    fn classify(&self) -> Classification {
         match self {
             Self::NotInstalled { name, dirs } => {
                 let dirs: Vec<String> =

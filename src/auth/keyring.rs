@@ -9,7 +9,7 @@ use keyring::Entry;
 
 use crate::address::Hostname;
 use crate::document::CredentialsResponse;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::secret::Secret;
 
 /// The service name for tokens.
@@ -27,8 +27,8 @@ pub enum KeyringError {
     Malformed { host: Hostname },
 }
 
-impl Failure for KeyringError {
-    fn advice(&self) -> Advice {
+impl Classify for KeyringError {
+    fn classify(&self) -> Classification {
         match self {
             Self::Unavailable(_) => ExitCode::Local.hints([
                 "unlock the keyring of your desktop session, or on Linux start a Secret Service such as `gnome-keyring-daemon`",

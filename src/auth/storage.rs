@@ -11,7 +11,7 @@ use crate::config::CliConfig;
 use crate::config::cli_config::Place;
 use crate::disk::{DiskError, on_blocking_pool};
 use crate::document::CredentialsFileError;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::secret::Secret;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,21 +39,21 @@ pub enum StorageError {
     Disk(#[from] DiskError),
 }
 
-impl Failure for StorageError {
-    fn advice(&self) -> Advice {
+impl Classify for StorageError {
+    fn classify(&self) -> Classification {
         match self {
             Self::ByHand { host, place } => ExitCode::Local.hint(format!(
                 "remove the `credentials \"{host}\"` block from `{}`, or put the new token there",
                 place.file.display()
             )),
             Self::NoHome => ExitCode::Local.hint("set `HOME`"),
-            Self::Helper(error) => error.advice(),
-            Self::Keyring(error) => error.advice(),
+            Self::Helper(error) => error.classify(),
+            Self::Keyring(error) => error.classify(),
             Self::File { path, .. } => ExitCode::Local.hint(format!(
                 "fix the errors in `{}` or move it away; nothing in it was changed",
                 path.display()
             )),
-            Self::Disk(error) => error.advice(),
+            Self::Disk(error) => error.classify(),
         }
     }
 }

@@ -7,7 +7,7 @@ use std::path::Path;
 use crate::bucket::place::BucketKind;
 use crate::bucket::transfer::TransferError;
 use crate::disk::{DiskError, RemoteFault};
-use crate::failure::{Advice, ExitCode, Failure, with_causes};
+use crate::failure::{Classification, Classify, ExitCode, with_causes};
 use crate::http::HttpError;
 
 /// Why a store refuses a request.
@@ -88,7 +88,7 @@ impl Refusal {
         }
     }
 
-    fn advice(self, kind: BucketKind) -> Advice {
+    fn classify(self, kind: BucketKind) -> Classification {
         match self {
             Self::Missing => ExitCode::NotFound.into(),
             Self::NoBucket => {
@@ -186,11 +186,13 @@ fn described(kind: BucketKind, error: &object_store::Error) -> RemoteFault {
     let mut causes = std::iter::successors(error.source(), |cause| (*cause).source());
     if let Some(cause) = causes.find_map(|cause| cause.downcast_ref::<HttpError>()) {
         let advice = match () {
-            () if matches!(cause, HttpError::NoBucketCredentials) => Refusal::Unknown.advice(kind),
-            () if matches!(cause, HttpError::BucketElsewhere { .. }) => {
-                Refusal::Region.advice(kind)
+            () if matches!(cause, HttpError::NoBucketCredentials) => {
+                Refusal::Unknown.classify(kind)
             }
-            () => cause.advice(),
+            () if matches!(cause, HttpError::BucketElsewhere { .. }) => {
+                Refusal::Region.classify(kind)
+            }
+            () => cause.classify(),
         };
         return RemoteFault { message: with_causes(cause), advice };
     }
@@ -201,7 +203,7 @@ fn described(kind: BucketKind, error: &object_store::Error) -> RemoteFault {
         (Some(code), None) => format!("the server responded with `{code}`"),
         (None, _) => refusal.message().to_owned(),
     };
-    RemoteFault { message, advice: refusal.advice(kind) }
+    RemoteFault { message, advice: refusal.classify(kind) }
 }
 
 /// The code in the answer that an error quotes. The library has others for objects that cannot be

@@ -13,7 +13,7 @@ use url::Url;
 use crate::address::query_pairs;
 use crate::bucket::place::{BucketKind, BucketPlace, is_bucket_name};
 use crate::config::{environment, is_region};
-use crate::failure::{ExitCode, PlainError};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::secret::Secret;
 
 /// The domains of Amazon's servers. The second one is that of China.
@@ -54,7 +54,7 @@ pub enum SourceLogin {
 
 impl ObjectAddress {
     /// Reads the URL after `s3::` or `gcs::`.
-    pub fn parse(getter: &str, url: &Url) -> Result<Self, PlainError> {
+    pub fn parse(getter: &str, url: &Url) -> Result<Self, Diagnostic> {
         // The library panics if an address is too long for a request.
         if url.as_str().len() > LONGEST {
             return Err(ExitCode::Local.error(format!("its address has more than {LONGEST} bytes")));
@@ -65,7 +65,7 @@ impl ObjectAddress {
         }
     }
 
-    fn of_s3(url: &Url) -> Result<Self, PlainError> {
+    fn of_s3(url: &Url) -> Result<Self, Diagnostic> {
         let pairs = query_pairs(url.query().unwrap_or_default()).unwrap_or_default();
         let value = |key: &str| {
             let found = pairs.iter().find(|(name, _)| name == key);
@@ -91,7 +91,7 @@ impl ObjectAddress {
         Ok(Self { place, version, region, server, login })
     }
 
-    fn of_google(url: &Url) -> Result<Self, PlainError> {
+    fn of_google(url: &Url) -> Result<Self, Diagnostic> {
         let labels = url.host_str().and_then(|host| host.strip_suffix(GOOGLE));
         let mut parts = url.path().splitn(5, '/').skip(1);
         let (Some("storage"), Some(_), Some(bucket), Some(path)) =
@@ -175,7 +175,7 @@ fn is_of_amazon(host: &str) -> bool {
     AMAZON.iter().any(|domain| host.ends_with(domain))
 }
 
-fn of_amazon(host: &str) -> Result<OfAmazon<'_>, PlainError> {
+fn of_amazon(host: &str) -> Result<OfAmazon<'_>, Diagnostic> {
     let found = AMAZON.into_iter().find_map(|domain| Some((host.strip_suffix(domain)?, domain)));
     let Some((labels, domain)) = found else {
         return Ok(None);
@@ -213,7 +213,7 @@ fn place(
     kind: BucketKind,
     parts: Option<(&str, &str)>,
     form: &str,
-) -> Result<BucketPlace, PlainError> {
+) -> Result<BucketPlace, Diagnostic> {
     let parts = parts.filter(|(bucket, _)| is_bucket_name(bucket));
     let (bucket, path) = parts.ok_or_else(|| bad(form))?;
     let prefix = Key::from_url_path(path).map_err(|_| {
@@ -222,7 +222,7 @@ fn place(
     Ok(BucketPlace { kind, bucket: bucket.to_owned(), prefix })
 }
 
-fn bad(form: &str) -> PlainError {
+fn bad(form: &str) -> Diagnostic {
     ExitCode::Local.error("the tools find no bucket and path in its URL").hint(form)
 }
 
@@ -230,7 +230,7 @@ fn bad(form: &str) -> PlainError {
 mod tests {
     use super::*;
 
-    fn parse(source: &str) -> Result<ObjectAddress, PlainError> {
+    fn parse(source: &str) -> Result<ObjectAddress, Diagnostic> {
         let (getter, url) = source.split_once("::").unwrap();
         ObjectAddress::parse(getter, &url.parse().unwrap())
     }

@@ -3,7 +3,7 @@
 use crate::commands::cache::Cache;
 use crate::commands::context::Context;
 use crate::commands::error::CommandError;
-use crate::failure::{ExitCode, Failure};
+use crate::failure::{Classify, ExitCode};
 use crate::ops::{VerifiedCache, verify_cache};
 use crate::store::CacheContents;
 use crate::ui::{CacheReport, JsonReport, Lines, cache_totals, finding_line};

@@ -4,14 +4,14 @@ use std::path::PathBuf;
 
 use crate::address::{PlatformError, ToolError};
 use crate::config::{ModuleRequestError, ProjectFileError, RequestError};
-use crate::failure::{Advice, ExitCode, Failure, PlainError};
+use crate::failure::{Classification, Classify, Diagnostic, ExitCode, Hint};
 use crate::http::HttpError;
 use crate::ops::{LoginError, OpError};
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum CommandError {
     #[error(transparent)]
-    Plain(#[from] PlainError),
+    Plain(#[from] Diagnostic),
     #[error(transparent)]
     Request(#[from] RequestError),
     #[error(transparent)]
@@ -45,7 +45,7 @@ pub(super) enum CommandError {
 }
 
 impl CommandError {
-    pub(super) fn usage(message: impl Into<String>, hint: impl Into<String>) -> Self {
+    pub(super) fn usage(message: impl Into<String>, hint: impl Into<Hint>) -> Self {
         ExitCode::Usage.error(message).hint(hint).into()
     }
 }
@@ -61,15 +61,15 @@ impl From<LoginError> for CommandError {
     }
 }
 
-impl Failure for CommandError {
-    fn advice(&self) -> Advice {
+impl Classify for CommandError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Plain(error) => error.advice(),
-            Self::Request(source) => source.advice(),
-            Self::ModuleRequest(source) => source.advice(),
-            Self::Platform(source) => source.advice(),
-            Self::Tool(source) => source.advice(),
-            Self::ProjectFile(source) => source.advice(),
+            Self::Plain(error) => error.classify(),
+            Self::Request(source) => source.classify(),
+            Self::ModuleRequest(source) => source.classify(),
+            Self::Platform(source) => source.classify(),
+            Self::Tool(source) => source.classify(),
+            Self::ProjectFile(source) => source.classify(),
             Self::NoSuchDirectory { .. } | Self::CurrentDirectory(_) | Self::OwnPath(_) => {
                 ExitCode::Local.into()
             }
@@ -82,8 +82,8 @@ impl Failure for CommandError {
                 "the command itself has finished; free some space, or write the output elsewhere",
             ),
             Self::Client(source) => ExitCode::Local.hints(source.hints()),
-            Self::Op(source) => source.advice(),
-            Self::Login(source) => source.advice(),
+            Self::Op(source) => source.classify(),
+            Self::Login(source) => source.classify(),
             Self::Interrupted => ExitCode::Interrupted
                 .hint("finished work is kept; run the command again to continue"),
         }

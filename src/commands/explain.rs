@@ -9,7 +9,7 @@ use crate::commands::error::CommandError;
 use crate::commands::package_sources::{NetworkUse, PackageSources, PackagesFrom};
 use crate::commands::report::report_error;
 use crate::config::cli_config::MethodKind;
-use crate::failure::{ExitCode, Failure};
+use crate::failure::{Classify, ExitCode};
 use crate::ops::{ExplainRequest, explain, explain_host};
 use crate::registry::mirror_host;
 use crate::source::{ChainLink, ServingRule};
@@ -67,7 +67,7 @@ impl ExplainArgs {
             context.printer.answer(explanation_lines(&report));
             report_error(context, explanation.error.as_ref());
         }
-        Ok(explanation.error.as_ref().map(Failure::exit_code))
+        Ok(explanation.error.as_ref().map(Classify::exit_code))
     }
 }
 

@@ -19,7 +19,7 @@ use crate::config::{Environment, user_data_dir};
 use crate::disk::DiskError;
 use crate::document::CredentialsResponse;
 use crate::document::oauth::clean;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::ops::HELPER_PROGRAM;
 use crate::secret::Secret;
 use crate::ui::Printer;
@@ -49,15 +49,15 @@ enum HelperCallError {
     Disk(#[from] DiskError),
 }
 
-impl Failure for HelperCallError {
-    fn advice(&self) -> Advice {
+impl Classify for HelperCallError {
+    fn classify(&self) -> Classification {
         match self {
             Self::OutOfReach { host, source } => {
-                let variable = variable_for(host).map(|name| format!("or set `{name}`"));
+                let variable = variable_for(host).map(|name| format!("or set `{name}`").into());
                 ExitCode::Local.hints(source.hints().into_iter().chain(variable))
             }
-            Self::Keyring(error) => error.advice(),
-            Self::Disk(error) => error.advice(),
+            Self::Keyring(error) => error.classify(),
+            Self::Disk(error) => error.classify(),
             Self::NoHome => ExitCode::Local.hint("set `HOME`"),
             Self::Usage
             | Self::Host { .. }

@@ -39,7 +39,7 @@ fn text(payload: &(dyn Any + Send)) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::failure::{ExitCode, Failure};
+    use crate::failure::{Classify, ExitCode};
 
     #[test]
     fn a_panic_on_any_thread_is_an_error() {

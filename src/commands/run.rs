@@ -19,7 +19,7 @@ use crate::commands::other_tools::{hint, translated};
 use crate::commands::panics::caught;
 use crate::commands::{Cli, Command, GlobalArgs};
 use crate::config::{Environment, environment, invalid_number};
-use crate::failure::{ExitCode, Failure};
+use crate::failure::{Classify, ExitCode};
 use crate::process::end_all;
 use crate::ui::{
     Colour, JsonReport, Printer, PrinterOptions, RunningCommand, Verbosity, install_logger,
@@ -156,7 +156,7 @@ async fn dispatch(
     }
 }
 
-fn report_failure(printer: &Printer, command: &'static str, error: &dyn Failure) {
+fn report_failure(printer: &Printer, command: &'static str, error: &dyn Classify) {
     if printer.is_json() {
         printer.json(&JsonReport::of_error(command, error, printer.take_finished()));
     } else {

@@ -7,7 +7,7 @@ use crate::config::ScanError;
 use crate::config::scan::VALIDATE;
 use crate::config::values::ValueProblem;
 use crate::disk::SafePathError;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Citation, Classification, Classify, Diagnostic, ExitCode, Location, hint};
 use crate::version::ModuleConstraintsError;
 
 /// The location of a module call.
@@ -20,6 +20,12 @@ pub struct CallPlace {
 impl std::fmt::Display for CallPlace {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{}:{}", self.file.display(), self.line)
+    }
+}
+
+impl From<&CallPlace> for Location {
+    fn from(place: &CallPlace) -> Self {
+        Self { file: place.file.clone(), line: place.line, column: None }
     }
 }
 
@@ -108,13 +114,13 @@ impl ModuleFailure {
     }
 }
 
-impl Failure for ModuleProblem {
-    fn advice(&self) -> Advice {
+impl Classify for ModuleProblem {
+    fn classify(&self) -> Classification {
         match self {
             Self::Value { problem, tool } => ExitCode::NotFound.hints(problem.hints(*tool)),
             Self::Source(source) => ExitCode::Local.hints(source.hints()),
             Self::Constraints(source) => ExitCode::Local.hints(source.hints()),
-            Self::Scan(source) => source.advice(),
+            Self::Scan(source) => source.classify(),
             Self::Key(_) | Self::Name(_) | Self::SameKey(_) => {
                 ExitCode::Local.hint("rename the module call")
             }
@@ -124,7 +130,7 @@ impl Failure for ModuleProblem {
             }
             Self::InGit => ExitCode::Local.hint("ask the module's author to move it out of `.git`"),
             Self::NotInstalled => {
-                ExitCode::Local.hint("run `provender install --modules-only` first")
+                ExitCode::Local.hint(hint!("run ", ["install", "--modules-only"], " first"))
             }
             Self::Cycle(_)
             | Self::TooDeep(_)
@@ -136,8 +142,14 @@ impl Failure for ModuleProblem {
     }
 }
 
-impl Failure for ModuleFailure {
-    fn advice(&self) -> Advice {
-        self.problem.advice()
+impl Classify for ModuleFailure {
+    fn classify(&self) -> Classification {
+        self.problem.classify()
+    }
+
+    fn to_diagnostic(&self) -> Diagnostic {
+        let error =
+            self.problem.to_diagnostic().context(format!("cannot use module `{}`", self.key));
+        error.citing(&self.place, Citation::Parentheses)
     }
 }

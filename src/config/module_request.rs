@@ -1,7 +1,7 @@
 //! A module on the command line: `[HOST/]NAMESPACE/NAME/SYSTEM[@CONSTRAINT]`.
 
 use crate::address::{ModuleAddr, ModuleSourceError, Tool};
-use crate::failure::{Advice, Failure};
+use crate::failure::{Classification, Classify};
 use crate::version::{ModuleConstraints, ModuleConstraintsError};
 
 /// A module and the requested versions.
@@ -50,11 +50,11 @@ impl ModuleRequest {
     }
 }
 
-impl Failure for ModuleRequestError {
-    fn advice(&self) -> Advice {
+impl Classify for ModuleRequestError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Address { source, .. } => source.advice(),
-            Self::Constraint { source, .. } => source.advice(),
+            Self::Address { source, .. } => source.classify(),
+            Self::Constraint { source, .. } => source.classify(),
         }
     }
 }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use crate::config::{Environment, environment, home_dir};
 use crate::disk::{self, DiskError};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::secret::Secret;
 
 /// Far more than any real file has.
@@ -32,10 +32,10 @@ pub enum NetrcError {
     Malformed { path: PathBuf, line: usize },
 }
 
-impl Failure for NetrcError {
-    fn advice(&self) -> Advice {
+impl Classify for NetrcError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Disk(error) => error.advice(),
+            Self::Disk(error) => error.classify(),
             Self::Malformed { .. } => {
                 ExitCode::Local.hint("write entries as `machine HOST login USER password PASSWORD`")
             }

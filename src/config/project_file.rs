@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use crate::config::checkout::repository;
 use crate::disk::{self, Boundary, BoundaryError, DiskError, LinkedFile};
 use crate::document::{HclFileError, PROJECT_FILE_NAME, ProjectFile};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 /// Enough for more than a thousand rules.
 const MOST_BYTES: u64 = 128 << 10;
@@ -93,13 +93,13 @@ impl FoundProjectFile {
     }
 }
 
-impl Failure for ProjectFileError {
-    fn advice(&self) -> Advice {
+impl Classify for ProjectFileError {
+    fn classify(&self) -> Classification {
         match self {
             Self::Unreadable { .. } => ExitCode::Local.into(),
             Self::InvalidOutside { .. } => ExitCode::Usage
                 .hint("to see its problems, pass the target of the link with `--config FILE`"),
-            Self::Disk(source) => source.advice(),
+            Self::Disk(source) => source.classify(),
             Self::Invalid { source, .. } => ExitCode::Usage.hints(source.hints()),
         }
     }

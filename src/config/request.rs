@@ -2,7 +2,7 @@
 
 use crate::address::{ProviderAddr, ProviderAddrError, ProviderSource, Tool};
 use crate::config::ModuleRequest;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::version::{ConstraintsError, VersionConstraints};
 
 /// A provider and the requested versions.
@@ -66,11 +66,11 @@ impl ProviderRequest {
     }
 }
 
-impl Failure for RequestError {
-    fn advice(&self) -> Advice {
+impl Classify for RequestError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Address { source, .. } => source.advice(),
-            Self::Constraint { source, .. } => source.advice(),
+            Self::Address { source, .. } => source.classify(),
+            Self::Constraint { source, .. } => source.classify(),
             Self::NoConstraint { .. } => ExitCode::Usage
                 .hint("remove the `@` to allow any version, or add a constraint, e.g. `@~>5.0`"),
             Self::Module { .. } => ExitCode::Usage

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use crate::disk::DiskError;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 /// A directory that the tools would read but this program skips.
 #[derive(Debug, thiserror::Error)]
@@ -43,14 +43,14 @@ fn listed(skipped: &[SkippedDirectory]) -> String {
     texts.join("; ")
 }
 
-impl Failure for RootModulesError {
-    fn advice(&self) -> Advice {
+impl Classify for RootModulesError {
+    fn classify(&self) -> Classification {
         match self {
             Self::None { .. } => ExitCode::Local
                 .hint("choose a directory that contains `*.tf` files or a lock file, at any depth, with `--chdir DIR`"),
             Self::TooMany { .. } | Self::TooDeep { .. } => ExitCode::Local
                 .hint("choose a directory closer to the root modules with `--chdir DIR`"),
-            Self::Unreadable(source) => source.advice(),
+            Self::Unreadable(source) => source.classify(),
             Self::Skipped { .. } => {
                 ExitCode::Local.hint("if it has no configuration of yours, skip it with `--exclude GLOB`")
             }

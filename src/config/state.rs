@@ -29,7 +29,7 @@ use crate::config::scan::StatePlace;
 use crate::config::{Environment, RootModule, environment};
 use crate::disk::{self, Boundary, BoundaryError, DiskError, RootedPath};
 use crate::document::json::{self, JsonError};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 /// The maximum size of a state file in bytes.
 pub const MAX_BYTES: u64 = 512 << 20;
@@ -93,12 +93,12 @@ pub enum StateError {
     Address { path: PathBuf, text: String },
 }
 
-impl Failure for StateError {
-    fn advice(&self) -> Advice {
+impl Classify for StateError {
+    fn classify(&self) -> Classification {
         match self {
             Self::Unreadable { .. } => ExitCode::Local.into(),
             Self::Workspace { .. } => ExitCode::Local.hint("remove it, or set `TF_WORKSPACE`"),
-            Self::Backend(error) => error.advice(),
+            Self::Backend(error) => error.classify(),
             Self::Broken { path, .. } | Self::Address { path, .. } => ExitCode::Local.hint(format!(
                 "restore `{0}` from a backup, e.g. `{0}.backup`, or move it elsewhere if it is not needed",
                 path.display()

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use crate::disk::rooted_path::LinkOnTheWay;
 use crate::disk::system;
 use crate::disk::walk::OverLimit;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 #[derive(Debug, thiserror::Error)]
 #[error("cannot {action} `{}`", path.display())]
@@ -41,11 +41,11 @@ impl DiskError {
 #[error("{message}")]
 pub struct RemoteFault {
     pub message: String,
-    pub advice: Advice,
+    pub advice: Classification,
 }
 
-impl Failure for DiskError {
-    fn advice(&self) -> Advice {
+impl Classify for DiskError {
+    fn classify(&self) -> Classification {
         let cause = self.source.get_ref().and_then(|cause| cause.downcast_ref::<RemoteFault>());
         if let Some(fault) = cause {
             return fault.advice.clone();
@@ -114,7 +114,10 @@ mod tests {
         for (kind, words) in cases {
             let hints = failed(io::Error::from(kind)).hints();
             assert_eq!(hints.len(), usize::from(words.is_some()), "{kind:?}");
-            assert!(hints.iter().all(|hint| hint.contains(words.unwrap())), "{hints:?}");
+            assert!(
+                hints.iter().all(|hint| hint.to_string().contains(words.unwrap())),
+                "{hints:?}"
+            );
         }
     }
 
@@ -123,6 +126,6 @@ mod tests {
     fn too_many_open_files_has_a_hint() {
         const EMFILE: i32 = 24;
         let hints = failed(io::Error::from_raw_os_error(EMFILE)).hints();
-        assert!(hints[0].contains("ulimit"), "{hints:?}");
+        assert!(hints[0].to_string().contains("ulimit"), "{hints:?}");
     }
 }

@@ -12,7 +12,7 @@ use std::fmt;
 
 use super::deep_stack::on_deep_stack;
 use super::hcl::{self, Attribute, Body, Constant, Expression, SyntaxError};
-use crate::failure::{Advice, ExitCode, Failure, Problems, with_causes};
+use crate::failure::{Classification, Classify, ExitCode, Hint, Problems, with_causes};
 
 /// The file cannot be used at all, like a lock file with any problem (facts/providers 5.7). Contains
 /// all problems, in the order of the file.
@@ -35,15 +35,15 @@ pub struct HclProblem {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refusal {
     pub text: String,
-    hints: Vec<String>,
+    hints: Vec<Hint>,
 }
 
 impl Refusal {
-    pub(super) fn with_hint(self, hint: impl Into<String>) -> Self {
+    pub(super) fn with_hint(self, hint: impl Into<Hint>) -> Self {
         Self { hints: vec![hint.into()], ..self }
     }
 
-    pub(super) fn of(error: &impl Failure) -> Self {
+    pub(super) fn of(error: &impl Classify) -> Self {
         Self { hints: error.hints(), ..with_causes(error).into() }
     }
 }
@@ -232,15 +232,15 @@ impl Error for HclFileError {
     }
 }
 
-impl Failure for HclFileError {
-    fn advice(&self) -> Advice {
-        let mut hints: Vec<&String> = Vec::new();
+impl Classify for HclFileError {
+    fn classify(&self) -> Classification {
+        let mut hints: Vec<&Hint> = Vec::new();
         for hint in self.problems.iter().flat_map(|problem| &problem.refusal.hints) {
             if !hints.contains(&hint) {
                 hints.push(hint);
             }
         }
-        ExitCode::Local.hints(hints)
+        ExitCode::Local.hints(hints.into_iter().cloned())
     }
 }
 

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use crate::address::ProviderAddr;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 const HEADER: &str =
     "# Signing keys of providers: address, fingerprints, date when they were first seen.\n";
@@ -41,8 +41,8 @@ pub struct KnownSignersError {
     pub line: usize,
 }
 
-impl Failure for KnownSignersError {
-    fn advice(&self) -> Advice {
+impl Classify for KnownSignersError {
+    fn classify(&self) -> Classification {
         ExitCode::Local.into()
     }
 }

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::address::{CallKey, ModuleSource, Tool, clean_path};
 use crate::document::json::{self, JsonError};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::version::{ModuleConstraints, ModuleVersion, ModuleVersionError};
 
 /// The name of the manifest in the directory of installed modules.
@@ -164,8 +164,8 @@ pub enum ModulesManifestError {
     Version { key: String, source: ModuleVersionError },
 }
 
-impl Failure for ModulesManifestError {
-    fn advice(&self) -> Advice {
+impl Classify for ModulesManifestError {
+    fn classify(&self) -> Classification {
         ExitCode::Local.hint("delete the file; it is recreated from the configuration")
     }
 }

@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 use std::str;
 
 use super::PackageId;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::hash::{PackageHash, Sha256Digest};
 
 const LONGEST_LINE: usize = 64 * 1024;
@@ -190,8 +190,8 @@ pub enum ShasumsError {
     },
 }
 
-impl Failure for ShasumsError {
-    fn advice(&self) -> Advice {
+impl Classify for ShasumsError {
+    fn classify(&self) -> Classification {
         ExitCode::Verification.hint(match self {
             Self::OtherName { .. } => {
                 "this may be an old release that was published as a new version; if the publisher confirms the name, `--trust-filenames` accepts it, unless the release also has the expected file"

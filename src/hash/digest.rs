@@ -4,7 +4,7 @@ use std::str::FromStr;
 
 use sha2::{Digest, Sha256};
 
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 /// A SHA-256 digest. `Display` prints lower-case hex digits; `FromStr` accepts 64 digits in either
 /// case.
@@ -61,8 +61,8 @@ impl fmt::Display for Sha256Digest {
 #[error("`{0}` is not a SHA-256 digest; expected 64 hexadecimal digits")]
 pub struct DigestError(pub String);
 
-impl Failure for DigestError {
-    fn advice(&self) -> Advice {
+impl Classify for DigestError {
+    fn classify(&self) -> Classification {
         ExitCode::Local.into()
     }
 }

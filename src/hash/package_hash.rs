@@ -8,7 +8,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
 use super::Sha256Digest;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 /// `SCHEME:VALUE`. The value is not checked, and hashes are compared as text. They are ordered
 /// bytewise, as in lock files. `Display` prints exactly the text that was parsed. Clones share the
@@ -85,8 +85,8 @@ impl fmt::Display for PackageHash {
 #[error("`{0}` is not a package hash; expected a scheme and a value, e.g. `h1:…`")]
 pub struct PackageHashError(pub String);
 
-impl Failure for PackageHashError {
-    fn advice(&self) -> Advice {
+impl Classify for PackageHashError {
+    fn classify(&self) -> Classification {
         let digest = self.0.parse::<Sha256Digest>().ok();
         ExitCode::Local.hints(
             digest.map(|digest| {

@@ -5,7 +5,7 @@ use std::error::Error;
 use std::path::PathBuf;
 
 use crate::disk::DiskError;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::http::{TransportError, TransportKind};
 use crate::secret::RedactedUrl;
 
@@ -129,10 +129,10 @@ fn chain(hops: &[RedactedUrl]) -> String {
     shown.join(", ")
 }
 
-impl Failure for HttpError {
-    fn advice(&self) -> Advice {
+impl Classify for HttpError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Disk(error) => error.advice(),
+            Self::Disk(error) => error.classify(),
             Self::Transport { source, .. } => ExitCode::Remote.hints(transport_hint(source.kind())),
             Self::UnexpectedStatus { status: status @ (401 | 403 | 407), .. } => {
                 ExitCode::Authentication.hint(status_hint(*status))

@@ -121,7 +121,7 @@ fn add_file(verifier: &mut Verifier, path: &Path) -> Result<(), HttpError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::failure::{ExitCode, Failure};
+    use crate::failure::{Classify, ExitCode};
 
     fn empty() -> Verifier {
         Verifier::new(provider().signature_verification_algorithms)

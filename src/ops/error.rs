@@ -1,7 +1,6 @@
 //! Errors of the use cases: [`OpError`], and [`PackageFailure`] for a single package.
 
 use std::collections::BTreeMap;
-use std::error::Error;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -11,13 +10,12 @@ use crate::disk::{BoundaryError, DiskError};
 use crate::document::{
     HclFileError, LOCK_FILE_NAME, MODULE_LOCK_NAME, ModulesManifestError, PackageId, RefusedRelease,
 };
-use crate::failure::{Advice, ExitCode, Failure, causes};
+use crate::failure::{Classification, Classify, Diagnostic, ExitCode, Scope};
 use crate::hash::PackageHash;
 use crate::http::HttpError;
 use crate::ops::module_mirror::ModuleMirrorError;
 use crate::ops::{ModuleInstallError, SignatureDemand};
 use crate::package::{ArchiveError, DirectoryHashError, Mismatch, UnpackedPackageError};
-use crate::registry::DiscoveryError;
 use crate::source::SourceError;
 use crate::store::StoreError;
 use crate::version::{Version, VersionConstraints};
@@ -320,8 +318,8 @@ impl OpError {
     /// Adds to an error of `lock` that packages can also come from a mirror, if a registry cannot be
     /// found.
     pub(super) fn with_mirror_hint(self, verb: &'static str) -> Self {
-        let is_discovery = |cause: &(dyn Error + 'static)| cause.is::<Arc<DiscoveryError>>();
-        if verb == VERB_OF_LOCK && causes(&self).any(is_discovery) {
+        let is_discovery = |cause: &Diagnostic| cause.scope() == Some(&Scope::Host);
+        if verb == VERB_OF_LOCK && self.to_diagnostic().chain().any(is_discovery) {
             return Self::NoRegistry(Box::new(self));
         }
         self
@@ -404,12 +402,12 @@ impl PackageFailure {
     }
 }
 
-/// Advice for a run with `--recursive`, which the recommended commands need then, too.
+/// Classification for a run with `--recursive`, which the recommended commands need then, too.
 pub(crate) fn for_all_roots(advice: &str) -> String {
     with_option(advice, "--recursive")
 }
 
-/// Advice for the root module `root` of such a run.
+/// Classification for the root module `root` of such a run.
 fn for_root(advice: &str, root: &str) -> String {
     // Users copy the command into a shell.
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "._/-".contains(c);
@@ -476,50 +474,50 @@ fn lock_mismatch(got: &[PackageHash], locked: &[PackageHash]) -> String {
     format!("the package's hashes are {}, but the lock file allows {}", listed(got), listed(locked))
 }
 
-impl Failure for OpError {
-    fn advice(&self) -> Advice {
+impl Classify for OpError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Package { source, .. } => source.advice(),
-            Self::Versions { source, .. } => source.advice(),
+            Self::Package { source, .. } => source.classify(),
+            Self::Versions { source, .. } => source.classify(),
             Self::Module { is_behind_mirror: true, source, .. }
                 if source.exit_code() == ExitCode::Remote =>
             {
                 let hint = "modules of a mirror need its web server; see `docs/air-gap.md`";
-                ExitCode::Remote.hints([hint.to_owned()].into_iter().chain(source.hints()))
+                ExitCode::Remote.hints([hint.into()].into_iter().chain(source.hints()))
             }
-            Self::ReleaseDate { source, .. } => without_date(source.advice()),
+            Self::ReleaseDate { source, .. } => without_date(source.classify()),
             Self::Module { source, .. }
             | Self::ModuleAddress { source, .. }
-            | Self::ModuleVersions { source, .. } => source.advice(),
-            Self::ModuleMirror { source, .. } => source.advice(),
-            Self::ModuleCall(source) => source.advice(),
-            Self::ModulesManifest { source, .. } => source.advice(),
-            Self::ModuleLock { source, .. } | Self::Lock { source, .. } => source.advice(),
+            | Self::ModuleVersions { source, .. } => source.classify(),
+            Self::ModuleMirror { source, .. } => source.classify(),
+            Self::ModuleCall(source) => source.classify(),
+            Self::ModulesManifest { source, .. } => source.classify(),
+            Self::ModuleLock { source, .. } | Self::Lock { source, .. } => source.classify(),
             Self::InvalidLockOutside { .. } => ExitCode::Local
                 .hint("files outside the repository are not quoted; for details, replace the link with a copy"),
-            Self::Scan(source) => source.advice(),
-            Self::State(source) => source.advice(),
-            Self::RootModules(source) => source.advice(),
+            Self::Scan(source) => source.classify(),
+            Self::State(source) => source.classify(),
+            Self::RootModules(source) => source.classify(),
             Self::InRoot { root, source, .. } => {
-                let Advice { exit_code, hints } = source.advice();
-                exit_code.hints(hints.iter().map(|hint| for_root(hint, root)))
+                let Classification { exit_code, hints } = source.classify();
+                exit_code.hints(hints.iter().map(|hint| for_root(&hint.to_string(), root)))
             }
             Self::InAllRoots(source) => {
-                let Advice { exit_code, hints } = source.advice();
-                exit_code.hints(hints.iter().map(|hint| for_all_roots(hint)))
+                let Classification { exit_code, hints } = source.classify();
+                exit_code.hints(hints.iter().map(|hint| for_all_roots(&hint.to_string())))
             }
             Self::NoRegistry(source) => {
-                let Advice { exit_code, mut hints } = source.advice();
-                hints.push("without access to the registry, use a mirror with `--from DIR`".to_owned());
+                let Classification { exit_code, mut hints } = source.classify();
+                hints.push("without access to the registry, use a mirror with `--from DIR`".into());
                 exit_code.hints(hints)
             }
             Self::NoRequiredProvider { source_hint: Some(hint), source, .. } => {
-                source.exit_code().hints([hint.clone()].into_iter().chain(source.hints()))
+                source.exit_code().hints([hint.clone().into()].into_iter().chain(source.hints()))
             }
-            Self::NoRequiredProvider { source, .. } => source.advice(),
-            Self::Shared(source) => source.advice(),
-            Self::Disk(source) => source.advice(),
-            Self::Store(source) => source.advice(),
+            Self::NoRequiredProvider { source, .. } => source.classify(),
+            Self::Shared(source) => source.classify(),
+            Self::Disk(source) => source.classify(),
+            Self::Store(source) => source.classify(),
             Self::VersionZero { .. } => ExitCode::NotFound.hint("give the package another version, e.g. 0.0.1"),
             Self::NoLocalVersion { .. } => ExitCode::NotFound
                 .hint("the registry is not asked for providers in an implied local mirror; delete this one there to use the registry"),
@@ -533,7 +531,7 @@ impl Failure for OpError {
             Self::LockedVersion { addr, .. } => ExitCode::Difference.hint(format!(
                 "run `provender lock --upgrade {addr}` to select another version, or change the constraint"
             )),
-            Self::Refused(source) => source.advice(),
+            Self::Refused(source) => source.classify(),
             Self::NotRequired { .. } => ExitCode::NotFound
                 .hint("run `provender lock` without addresses to lock all that is required"),
             Self::Replaced { .. } => ExitCode::Verification
@@ -626,13 +624,13 @@ fn upgrade_hints(providers: usize, modules: usize) -> impl Iterator<Item = Strin
     hints.into_iter().filter(|(count, _)| *count > 0).map(|(_, hint)| hint.to_owned())
 }
 
-/// Advice for a release whose date is needed but cannot be found.
-pub(super) fn without_date(advice: Advice) -> Advice {
-    let Advice { exit_code, hints } = advice;
+/// Classification for a release whose date is needed but cannot be found.
+pub(super) fn without_date(advice: Classification) -> Classification {
+    let Classification { exit_code, hints } = advice;
     if exit_code == ExitCode::Verification {
         return exit_code.hints(hints);
     }
-    let hint = "to choose releases whatever their age, pass `--min-age 0d`".to_owned();
+    let hint = "to choose releases whatever their age, pass `--min-age 0d`".into();
     exit_code.hints(hints.into_iter().chain([hint]))
 }
 
@@ -655,19 +653,19 @@ fn no_matching_version_hints(
     hints
 }
 
-impl Failure for PackageFailure {
-    fn advice(&self) -> Advice {
+impl Classify for PackageFailure {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Source(source) => source.advice(),
-            Self::Download(source) => source.advice(),
+            Self::Source(source) => source.classify(),
+            Self::Download(source) => source.classify(),
             Self::NotListed { id } => ExitCode::NotFound.hint(format!(
                 "run `provender versions {}` to list the available versions, or use `--missing-platform skip`",
                 id.addr
             )),
-            Self::Authentication(source) => source.advice(),
-            Self::Archive(source) => source.advice(),
-            Self::DirectoryHash(source) => source.advice(),
-            Self::Unpacked(source) => source.advice(),
+            Self::Authentication(source) => source.classify(),
+            Self::Archive(source) => source.classify(),
+            Self::DirectoryHash(source) => source.classify(),
+            Self::Unpacked(source) => source.classify(),
             Self::Unsigned(demand) => ExitCode::Verification.hint(demand.hint()),
             Self::ChangedKey { known_from, .. } => {
                 let doubt = "this machine knows that key only from the mirror, so either key can be forged; pass the publisher's keys with `--keys FILE`";
@@ -684,8 +682,8 @@ impl Failure for PackageFailure {
                 .hint("ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`"),
             Self::LockMismatch { exit_code, .. } => exit_code
                 .hint("if the publisher replaced the package, find out why before you delete its entry from the lock file; if only other platforms are locked, add this one with `provender lock`"),
-            Self::Disk(source) => source.advice(),
-            Self::Store(source) => source.advice(),
+            Self::Disk(source) => source.classify(),
+            Self::Store(source) => source.classify(),
         }
     }
 }

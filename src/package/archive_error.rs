@@ -4,7 +4,7 @@ use std::io;
 use std::path::PathBuf;
 
 use crate::disk::{self, NameProblem};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 /// Why an archive cannot be hashed, inspected or unpacked. Entry names are escaped and shortened.
 #[derive(Debug, thiserror::Error)]
@@ -54,8 +54,8 @@ pub enum ArchiveError {
     NoExecutable { ty: String },
 }
 
-impl Failure for ArchiveError {
-    fn advice(&self) -> Advice {
+impl Classify for ArchiveError {
+    fn classify(&self) -> Classification {
         match self {
             Self::Read { source, .. } | Self::Write { source, .. } => {
                 ExitCode::Local.hints(disk::hint(source))

@@ -11,7 +11,7 @@ use super::{
     h1_of_zip, inspect, unpack,
 };
 use crate::disk::{NameProblem, RootedPath};
-use crate::failure::{ExitCode, Failure as _};
+use crate::failure::{Classify as _, ExitCode};
 
 const PLUGIN: &str = "terraform-provider-net_v1.0.0";
 

@@ -19,7 +19,7 @@
 use std::sync::OnceLock;
 
 use crate::document::{ShasumsError, Verdict};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::hash::{HashScheme, PackageHash, Sha256Digest};
 
 use super::archive_error::ArchiveError;
@@ -96,11 +96,11 @@ pub enum Mismatch {
     Archive(#[source] ArchiveError),
 }
 
-impl Failure for Mismatch {
-    fn advice(&self) -> Advice {
+impl Classify for Mismatch {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Archive(error) => error.advice(),
-            Self::NotListed(error) => error.advice(),
+            Self::Archive(error) => error.classify(),
+            Self::NotListed(error) => error.classify(),
             Self::Size { .. } | Self::Digest { .. } | Self::NoHashFits { .. } => {
                 ExitCode::Verification.hint(
                     "a proxy or artifact store may have changed the package; if the error persists, report it to the operator of the source",

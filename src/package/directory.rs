@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use crate::disk::{self, DiskError};
 use crate::document::PackageId;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::hash::{HashScheme, PackageHash};
 
 use super::h1::{DirectoryHashError, h1_of_directory};
@@ -35,15 +35,15 @@ pub enum UnpackedPackageError {
     Hash(#[from] DirectoryHashError),
 }
 
-impl Failure for UnpackedPackageError {
-    fn advice(&self) -> Advice {
+impl Classify for UnpackedPackageError {
+    fn classify(&self) -> Classification {
         match self {
             Self::NoExecutable { path, .. } => ExitCode::Verification.hint(format!(
                 "put the package's files directly into `{}`, or remove that directory",
                 path.display()
             )),
-            Self::Disk(source) => source.advice(),
-            Self::Hash(source) => source.advice(),
+            Self::Disk(source) => source.classify(),
+            Self::Hash(source) => source.classify(),
         }
     }
 }

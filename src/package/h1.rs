@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 use sha2::{Digest as _, Sha256};
 
 use crate::disk::{DiskError, ReadBuffer, SafePath, WalkLimits, open_file, real_path, walk};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::hash::{PackageHash, Sha256Digest};
 
 use super::archive::{Archive, Entry, MAX_CONTENT, MAX_ENTRIES};
@@ -52,14 +52,14 @@ pub enum DirectoryHashError {
     Module(#[from] ModuleFilesError),
 }
 
-impl Failure for DirectoryHashError {
-    fn advice(&self) -> Advice {
+impl Classify for DirectoryHashError {
+    fn classify(&self) -> Classification {
         match self {
             Self::Read { .. } => ExitCode::Local.into(),
             Self::NoFile { .. } | Self::TooLarge { .. } | Self::Name { .. } => {
                 ExitCode::Verification.into()
             }
-            Self::Module(source) => source.advice(),
+            Self::Module(source) => source.classify(),
         }
     }
 }

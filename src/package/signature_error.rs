@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::time::SystemTime;
 
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 use super::certificate::Unfit;
 use super::keyring::KeyTextError;
@@ -77,8 +77,8 @@ pub enum SignatureError {
     BindingNotValid { key_id: String },
 }
 
-impl Failure for SignatureError {
-    fn advice(&self) -> Advice {
+impl Classify for SignatureError {
+    fn classify(&self) -> Classification {
         ExitCode::Verification.hint(match self {
             Self::UnknownIssuer { unfit, .. } if !unfit.is_empty() => {
                 "ask the publisher to repair the key in the registry, then try again"

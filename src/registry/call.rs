@@ -9,6 +9,7 @@ use url::Url;
 
 use crate::address::Hostname;
 use crate::document::JsonError;
+use crate::failure::{Diagnostic, Scope};
 use crate::http::{Answer, Client, GetRequest, RetryPolicy, SpecifiedBy, is_same_realm};
 use crate::registry::{CallError, DiscoveryClient, DiscoveryError, RegistryKind};
 use crate::secret::RedactedUrl;
@@ -69,7 +70,7 @@ impl Caller {
         let (base, by) = base.map_err(|source| CallError::Discovery {
             kind: self.kind,
             host: call.host.clone(),
-            source,
+            source: Diagnostic::from(source).with_scope(Scope::Host),
         })?;
         let asked = below(&base, &call.path);
         if by == SpecifiedBy::User {

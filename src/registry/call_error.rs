@@ -1,13 +1,11 @@
 //! Errors from calls to any registry.
 
-use std::sync::Arc;
-
 use crate::address::Hostname;
 use crate::document::JsonError;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, Diagnostic, ExitCode};
 use crate::http::{HttpError, allow_hint, place_of};
+use crate::registry::RegistryKind;
 use crate::registry::discovery_error::token_hint;
-use crate::registry::{DiscoveryError, RegistryKind};
 use crate::secret::RedactedUrl;
 
 /// Why a registry gave no usable answer.
@@ -18,9 +16,9 @@ pub enum CallError {
     Discovery {
         kind: RegistryKind,
         host: Hostname,
-        /// Shared by all calls that needed this registry.
+        /// Has the scope of the host, since all calls that need this registry share it.
         #[source]
-        source: Arc<DiscoveryError>,
+        source: Diagnostic,
     },
     #[error("cannot get {what}")]
     Request {
@@ -92,11 +90,11 @@ fn either(statuses: &[u16]) -> String {
 pub(super) const FAULT_OF_REGISTRY: &str =
     "this is a bug in the registry; report it to its operator";
 
-impl Failure for CallError {
-    fn advice(&self) -> Advice {
+impl Classify for CallError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Discovery { source, .. } => source.advice(),
-            Self::Request { source, .. } => source.advice(),
+            Self::Discovery { source, .. } => source.classify(),
+            Self::Request { source, .. } => source.classify(),
             Self::Unauthorized { host, token_sent: false, .. } => {
                 ExitCode::Authentication.hint(token_hint(host))
             }

@@ -3,7 +3,7 @@
 use crate::address::Hostname;
 use crate::auth::variable_for;
 use crate::document::JsonError;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::http::HttpError;
 use crate::secret::RedactedUrl;
 
@@ -74,10 +74,10 @@ fn not_offered(host: &Hostname, service: &str, others: &[String]) -> String {
     }
 }
 
-impl Failure for DiscoveryError {
-    fn advice(&self) -> Advice {
+impl Classify for DiscoveryError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Request { source, .. } => source.advice(),
+            Self::Request { source, .. } => source.classify(),
             Self::NotOffered { host, .. } => ExitCode::NotFound.hint(format!(
                 "check the hostname in the address, or set the registry's URL in a `host \"{host}\"` block of the CLI configuration"
             )),

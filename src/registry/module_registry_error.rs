@@ -1,7 +1,7 @@
 //! Errors from module registries.
 
 use crate::address::ModuleAddr;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::registry::CallError;
 use crate::registry::call_error::FAULT_OF_REGISTRY;
 use crate::secret::RedactedUrl;
@@ -37,10 +37,10 @@ pub enum ModuleRegistryError {
     },
 }
 
-impl Failure for ModuleRegistryError {
-    fn advice(&self) -> Advice {
+impl Classify for ModuleRegistryError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Call(source) => source.advice(),
+            Self::Call(source) => source.classify(),
             Self::NoSuchModule { addr, .. } => ExitCode::NotFound.hint(format!(
                 "check the address; a private registry may hide `{addr}` from requests without a token"
             )),

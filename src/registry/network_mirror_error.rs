@@ -2,7 +2,7 @@
 
 use crate::address::{Hostname, Platform, ProviderAddr};
 use crate::document::{JsonError, PackageId};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::http::HttpError;
 use crate::registry::discovery_error::token_hint;
 use crate::secret::RedactedUrl;
@@ -99,10 +99,10 @@ impl NetworkMirrorError {
     }
 }
 
-impl Failure for NetworkMirrorError {
-    fn advice(&self) -> Advice {
+impl Classify for NetworkMirrorError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Request { source, .. } => source.advice(),
+            Self::Request { source, .. } => source.classify(),
             Self::ProviderNotHere { .. } | Self::VersionNotHere { .. } => ExitCode::NotFound
                 .hint("check that the mirror's URL ends with `/` and that the mirror has this package"),
             Self::PlatformNotHere { here, .. } => {

@@ -2,7 +2,7 @@
 
 use crate::address::{Platform, ProviderAddr};
 use crate::document::{BadShasum, PackageId};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::registry::CallError;
 use crate::registry::call_error::FAULT_OF_REGISTRY;
 use crate::registry::protocol_support::SUPPORTED;
@@ -53,10 +53,10 @@ pub enum RegistryError {
     BadShasum(#[from] BadShasum),
 }
 
-impl Failure for RegistryError {
-    fn advice(&self) -> Advice {
+impl Classify for RegistryError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Call(source) => source.advice(),
+            Self::Call(source) => source.classify(),
             // The public registries hide nothing.
             Self::NoSuchProvider { addr, .. } if addr.is_implied() => {
                 ExitCode::NotFound.hint("check the address")

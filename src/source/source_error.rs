@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use crate::address::ProviderAddr;
 use crate::disk::DiskError;
 use crate::document::{PackageId, RefusedRelease, Withheld};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::package::SignatureError;
 use crate::registry::{NetworkMirrorError, RegistryError};
 
@@ -127,14 +127,14 @@ impl SourceError {
     }
 }
 
-impl Failure for SourceError {
-    fn advice(&self) -> Advice {
+impl Classify for SourceError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Registry(error) => error.advice(),
-            Self::NetworkMirror(error) => error.advice(),
-            Self::Disk(error) => error.advice(),
-            Self::Signature { source, .. } => source.advice(),
-            Self::Refused(refused) => refused.advice(),
+            Self::Registry(error) => error.classify(),
+            Self::NetworkMirror(error) => error.classify(),
+            Self::Disk(error) => error.classify(),
+            Self::Signature { source, .. } => source.classify(),
+            Self::Refused(refused) => refused.classify(),
             Self::ProviderNotInDirectory { .. } => ExitCode::NotFound
                 .hint("packages are expected at `HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip` or `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`"),
             Self::NotInDirectory { id, .. } => ExitCode::NotFound

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use crate::disk::DiskError;
 use crate::document::{JsonError, KnownSignersError, PackageId};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::hash::Sha256Digest;
 use crate::package::{ArchiveError, DirectoryHashError};
 
@@ -103,12 +103,12 @@ impl StoreError {
     }
 }
 
-impl Failure for StoreError {
-    fn advice(&self) -> Advice {
+impl Classify for StoreError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Disk(source) => source.advice(),
-            Self::Archive(source) => source.advice(),
-            Self::DirectoryHash(source) => source.advice(),
+            Self::Disk(source) => source.classify(),
+            Self::Archive(source) => source.classify(),
+            Self::DirectoryHash(source) => source.classify(),
             Self::Document { path, .. } => ExitCode::Local.hint(format!(
                 "unless another program needs it, delete `{}` and run the command again to recreate it",
                 path.display()

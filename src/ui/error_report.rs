@@ -1,11 +1,9 @@
 //! Splits an error into its parts, so that text and JSON show the same.
 
 use std::collections::HashMap;
-use std::sync::Arc;
 
-use crate::failure::{Failure, Problems, causes};
+use crate::failure::{Classify, Scope};
 use crate::ops::{OpError, for_all_roots};
-use crate::registry::DiscoveryError;
 use crate::ui::hints::useful;
 use crate::ui::words::listed;
 
@@ -48,27 +46,27 @@ impl Affected {
         });
         let reason = reason.collect();
         let places = place.into_iter().collect();
-        let hints = source.hints().iter().map(|hint| for_all_roots(hint)).collect();
+        let hints = source.hints().iter().map(|hint| for_all_roots(&hint.to_string())).collect();
         Some((Self { verb, roots: vec![format!("`{root}`")], places, hints }, reason))
     }
 }
 
 impl ErrorReport {
-    pub(super) fn of(error: &dyn Failure) -> Self {
+    pub(super) fn of(error: &dyn Classify) -> Self {
         let mut report = Self {
             message: error.to_string(),
             causes: Vec::new(),
             problems: Vec::new(),
-            hints: useful(error.hints()),
+            hints: useful(error.hints().iter().map(ToString::to_string).collect()),
             of_host: None,
         };
         let mut last = report.message.clone();
-        for cause in causes(&error) {
-            if let Some(problems) = cause.downcast_ref::<Problems>() {
-                report.problems.extend_from_slice(problems.messages());
+        for cause in error.to_diagnostic().chain().skip(1) {
+            if !cause.problems().is_empty() {
+                report.problems.extend_from_slice(cause.problems());
                 continue;
             }
-            if cause.is::<Arc<DiscoveryError>>() {
+            if cause.scope() == Some(&Scope::Host) {
                 // The previous cause already names the host.
                 report.of_host = report.causes.len().checked_sub(1);
             }
@@ -148,7 +146,7 @@ impl ErrorReport {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::failure::{Advice, ExitCode};
+    use crate::failure::{Classification, ExitCode, Problems};
 
     #[derive(Debug, thiserror::Error)]
     #[error("cannot mirror it: {0}")]
@@ -158,8 +156,8 @@ mod tests {
     #[error("the signature is by another key")]
     struct Inner(#[source] Problems);
 
-    impl Failure for Outer {
-        fn advice(&self) -> Advice {
+    impl Classify for Outer {
+        fn classify(&self) -> Classification {
             ExitCode::Verification.into()
         }
     }

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use serde::Serialize;
 
 use crate::document::{Verdict, Withheld};
-use crate::failure::{ExitCode, Failure};
+use crate::failure::{Classify, ExitCode};
 use crate::ops::{
     Action, ModuleOutcome, OpError, PackageOutcome, RootOutcome, Summary, TreeSummary, Verification,
 };
@@ -169,7 +169,7 @@ impl JsonReport {
     /// The report of a run that failed, or was interrupted after it finished these packages.
     pub fn of_error(
         command: &'static str,
-        error: &dyn Failure,
+        error: &dyn Classify,
         finished: Vec<JsonPackage>,
     ) -> Self {
         Self {
@@ -223,10 +223,10 @@ impl JsonReport {
 
     pub fn of_verification(command: &'static str, verification: &Verification) -> Self {
         let failure = verification.failure();
-        let failures: Vec<&dyn Failure> = failure
+        let failures: Vec<&dyn Classify> = failure
             .iter()
             .chain(verification.summary.errors())
-            .map(|error| error as &dyn Failure)
+            .map(|error| error as &dyn Classify)
             .collect();
         let gravest = ExitCode::gravest(failures.iter().map(|it| it.exit_code()));
         let error = failures.iter().find(|it| Some(it.exit_code()) == gravest);
@@ -265,7 +265,7 @@ impl JsonReport {
 }
 
 fn gravest<'e, I: Iterator<Item = &'e OpError>>(errors: impl Fn() -> I) -> Option<JsonError> {
-    let code = ExitCode::gravest(errors().map(Failure::exit_code));
+    let code = ExitCode::gravest(errors().map(Classify::exit_code));
     let gravest = errors().find(|error| Some(error.exit_code()) == code);
     gravest.map(|error| JsonError::of(error))
 }
@@ -368,7 +368,7 @@ impl JsonSummary {
 }
 
 impl JsonError {
-    fn of(error: &dyn Failure) -> Self {
+    fn of(error: &dyn Classify) -> Self {
         let ErrorReport { message, causes, problems, hints, of_host: _ } = ErrorReport::of(error);
         Self {
             kind: error.exit_code().kind().to_owned(),

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use indicatif::{MultiProgress, ProgressDrawTarget};
 use parking_lot::Mutex;
 
-use crate::failure::Failure;
+use crate::failure::Classify;
 use crate::ops::{OpError, PackageOutcome};
 use crate::secret::Secret;
 use crate::ui::error_report::ErrorReport;
@@ -200,7 +200,7 @@ impl Printer {
     }
 
     /// Prints an error on stderr: message, causes, a blank line, hints.
-    pub fn error(&self, error: &dyn Failure) {
+    pub fn error(&self, error: &dyn Classify) {
         self.group(&[ErrorReport::of(error)]);
     }
 
@@ -277,7 +277,7 @@ impl Printer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::failure::{Advice, ExitCode, Problems};
+    use crate::failure::{Classification, ExitCode, Problems};
     use crate::ui::Table;
 
     fn printed(options: PrinterOptions, act: impl Fn(&Printer)) -> (String, String) {
@@ -301,8 +301,8 @@ mod tests {
     #[error("it has 2 problems\nhint: forged")]
     struct Cause(#[source] Problems);
 
-    impl Failure for Broken {
-        fn advice(&self) -> Advice {
+    impl Classify for Broken {
+        fn classify(&self) -> Classification {
             ExitCode::Local.hint("mend it")
         }
     }

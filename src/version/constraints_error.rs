@@ -1,7 +1,7 @@
 //! Errors of version constraints, and how Terraform writes what was meant.
 
 use super::scan::ScanProblem;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 /// The invalid term, and what is wrong with it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -80,8 +80,8 @@ impl TermProblem {
     }
 }
 
-impl Failure for ConstraintsError {
-    fn advice(&self) -> Advice {
+impl Classify for ConstraintsError {
+    fn classify(&self) -> Classification {
         match self.problem {
             TermProblem::ForeignOperator(Some(instead)) => {
                 ExitCode::Usage.hint(format!("use `{instead}` instead"))

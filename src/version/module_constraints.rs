@@ -7,7 +7,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use super::{ModuleVersion, Prereleases};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 /// The maximum number of terms. A tree can have thousands of calls, and keeps the terms of each.
 const MAX_TERMS: usize = 100;
@@ -191,8 +191,8 @@ pub struct ModuleConstraintsError {
     pub term: String,
 }
 
-impl Failure for ModuleConstraintsError {
-    fn advice(&self) -> Advice {
+impl Classify for ModuleConstraintsError {
+    fn classify(&self) -> Classification {
         ExitCode::Usage.hint(if self.text.trim().is_empty() {
             "remove the `version` argument to allow any version"
         } else {

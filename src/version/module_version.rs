@@ -9,7 +9,7 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 /// The minimum count of numbers in the normal form.
 const FEWEST_NUMBERS: usize = 3;
@@ -195,8 +195,8 @@ impl fmt::Display for ModuleVersion {
 #[error("`{0}` is not a module version")]
 pub struct ModuleVersionError(String);
 
-impl Failure for ModuleVersionError {
-    fn advice(&self) -> Advice {
+impl Classify for ModuleVersionError {
+    fn classify(&self) -> Classification {
         ExitCode::Usage.into()
     }
 }

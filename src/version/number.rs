@@ -8,7 +8,7 @@ use semver::{BuildMetadata, Prerelease};
 
 use super::precedence::compare_prereleases;
 use super::scan::{self, ScanProblem};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 /// A provider version: a semantic version that is parsed and ordered as in the tools.
 ///
@@ -126,8 +126,8 @@ impl VersionError {
     }
 }
 
-impl Failure for VersionError {
-    fn advice(&self) -> Advice {
+impl Classify for VersionError {
+    fn classify(&self) -> Classification {
         match self.problem {
             ScanProblem::Prefix => {
                 ExitCode::Usage.hint(format!("remove the `v`: `{}`", &self.text[1..]))

@@ -79,7 +79,7 @@ fn modules_use_only_lower_layers() {
 fn violations_are_found() {
     for (path, line, is_allowed) in [
         ("document/a.rs", "use crate::address::Tool;", true),
-        ("address/a.rs", "use crate::failure::Failure;", true),
+        ("address/a.rs", "use crate::failure::Classify;", true),
         ("ops/a.rs", "use crate::ops::b;", true),
         ("ops/a.rs", "use super::ui;", true),
         ("ops/a.rs", "/// [`Printer`](crate::ui::Printer)", true),

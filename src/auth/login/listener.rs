@@ -8,7 +8,7 @@ use std::ops::RangeInclusive;
 use tokio::net::TcpListener;
 
 use super::random::random_bytes;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 #[derive(Debug)]
 pub struct CallbackListener {
@@ -24,8 +24,8 @@ pub struct ListenError {
     pub source: io::Error,
 }
 
-impl Failure for ListenError {
-    fn advice(&self) -> Advice {
+impl Classify for ListenError {
+    fn classify(&self) -> Classification {
         ExitCode::Local.hints([
             "stop other logins in progress, or the program that uses the port",
             "or pass a token on standard input with `--token-stdin`",

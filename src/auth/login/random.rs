@@ -1,13 +1,13 @@
 //! Random bytes for states and verifiers.
 
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 #[derive(Debug, thiserror::Error)]
 #[error("cannot get random bytes from the operating system")]
 pub struct RandomError(#[source] getrandom::Error);
 
-impl Failure for RandomError {
-    fn advice(&self) -> Advice {
+impl Classify for RandomError {
+    fn classify(&self) -> Classification {
         ExitCode::Local.into()
     }
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use crate::disk::DiskError;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum OciLoginError {
@@ -26,14 +26,14 @@ pub enum OciLoginError {
     Malformed { program: String },
 }
 
-impl Failure for OciLoginError {
-    fn advice(&self) -> Advice {
+impl Classify for OciLoginError {
+    fn classify(&self) -> Classification {
         match self {
             Self::File(error) => {
-                let mut advice = error.advice();
+                let mut advice = error.classify();
                 let hint =
                     "correct the file, or `docker_style_config_files` in the CLI configuration";
-                advice.hints.push(hint.to_owned());
+                advice.hints.push(hint.into());
                 advice
             }
             Self::NotInstalled { program, file } => ExitCode::Local.hint(format!(

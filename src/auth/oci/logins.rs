@@ -190,7 +190,7 @@ mod searches {
     use super::*;
     use crate::address::Tool;
     use crate::config::CliConfig;
-    use crate::failure::Failure;
+    use crate::failure::Classify;
 
     const PODMAN: &str = ".config/containers/auth.json";
     const DOCKER: &str = ".docker/config.json";
@@ -222,7 +222,10 @@ mod searches {
         match logins.find(registry, repository).await {
             Ok(Some(OciLogin::Password { username, .. })) => username,
             Ok(other) => format!("{other:?}"),
-            Err(error) => format!("{error}: {:?}", error.hints()),
+            Err(error) => format!(
+                "{error}: {:?}",
+                error.hints().iter().map(ToString::to_string).collect::<Vec<_>>()
+            ),
         }
     }
 

@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::failure::{Advice, ExitCode, Failure, Problems};
+use crate::failure::{Classification, Classify, ExitCode, Problems};
 
 /// A location in a configuration file. Lines and columns are counted from 1, columns in characters.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -123,8 +123,8 @@ impl ScanError {
     }
 }
 
-impl Failure for ScanError {
-    fn advice(&self) -> Advice {
+impl Classify for ScanError {
+    fn classify(&self) -> Classification {
         match self {
             Self::Directory { .. } => {
                 ExitCode::Local.hint("choose the root module's directory with `--chdir DIR`")

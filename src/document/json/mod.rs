@@ -16,7 +16,7 @@ use serde_json::Value;
 use self::any_case::AnyCase;
 use crate::address::Platform;
 use crate::document::{CommitId, ServicePath};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::hash::{PackageHash, Sha256Digest};
 
 /// Reads a document that is a single JSON value.
@@ -162,8 +162,8 @@ impl JsonError {
     }
 }
 
-impl Failure for JsonError {
-    fn advice(&self) -> Advice {
+impl Classify for JsonError {
+    fn classify(&self) -> Classification {
         match self {
             Self::FormatVersion { .. } => ExitCode::Local
                 .hint("use the version of `provender` that wrote the document, or a newer one"),

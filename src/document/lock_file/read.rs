@@ -16,7 +16,7 @@ use super::{Locks, ProviderLock};
 use crate::address::{ProviderAddr, Tool};
 use crate::document::hcl::{Attribute, Block, Expression};
 use crate::document::hcl_file::{HclFileError, Refusal, Refusals, read_hcl_file};
-use crate::failure::Failure;
+use crate::failure::Classify;
 use crate::hash::PackageHash;
 use crate::version::{Version, VersionConstraints};
 
@@ -161,7 +161,7 @@ impl Reader<'_> {
     }
 
     /// Reads a value that must be written as it is displayed.
-    fn read_canonical<T: FromStr<Err: Failure> + ToString>(
+    fn read_canonical<T: FromStr<Err: Classify> + ToString>(
         &mut self,
         argument: &str,
         value: &Expression,

@@ -22,7 +22,7 @@ use crate::address::{
 use crate::document::hcl::{Attribute, Block};
 use crate::document::hcl_file::{HclFileError, Refusal, Refusals, read_hcl_file};
 use crate::document::parse_age;
-use crate::failure::Failure;
+use crate::failure::Classify;
 use crate::version::{Latest, Series};
 
 /// Each directory of the repository is compared with all.
@@ -135,7 +135,7 @@ impl Reader<'_> {
         releases: impl Fn(PerTool<P>, C) -> ReleasePattern,
     ) -> Option<PackageWish<A, C>>
     where
-        C: FromStr<Err: Failure> + Default,
+        C: FromStr<Err: Classify> + Default,
     {
         let settings = self.read_settings(block);
         let pattern = self.label(block, |text| PerTool::read(|tool| pattern(text, tool)))?;
@@ -169,7 +169,7 @@ impl Reader<'_> {
         read(label).map_err(|refusal| self.refusals.add(block.labels_at, refusal)).ok()
     }
 
-    fn read_settings<C: FromStr<Err: Failure>>(&mut self, block: &Block<'_>) -> Settings<C> {
+    fn read_settings<C: FromStr<Err: Classify>>(&mut self, block: &Block<'_>) -> Settings<C> {
         self.refuse_blocks(block);
         let refusals = &mut *self.refusals;
         let mut found = Settings { constraints: None, count: None, per: None, min_age: None };
@@ -210,12 +210,12 @@ impl Reader<'_> {
     }
 }
 
-fn parse<T: FromStr<Err: Failure>>(text: &str) -> Result<T, Refusal> {
+fn parse<T: FromStr<Err: Classify>>(text: &str) -> Result<T, Refusal> {
     text.parse().map_err(|error| Refusal::of(&error))
 }
 
 /// `parse`, with its errors as refusals.
-fn read<T, E: Failure>(
+fn read<T, E: Classify>(
     parse: fn(&str, Tool) -> Result<T, E>,
 ) -> impl Fn(&str, Tool) -> Result<T, Refusal> {
     move |text, tool| parse(text, tool).map_err(|error| Refusal::of(&error))

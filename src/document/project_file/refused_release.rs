@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use jiff::tz::Offset;
 
 use super::AgeScope;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 /// A release that must not be chosen.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -86,8 +86,8 @@ impl fmt::Display for RefusedRelease {
 
 impl std::error::Error for RefusedRelease {}
 
-impl Failure for RefusedRelease {
-    fn advice(&self) -> Advice {
+impl Classify for RefusedRelease {
+    fn classify(&self) -> Classification {
         let allow = format!("`allow \"{}@{}\" {{}}`", self.addr, self.version);
         let needed_by: Vec<String> = self.needed_by.iter().map(|it| format!("`{it}`")).collect();
         let needed_by = needed_by.join(", ");

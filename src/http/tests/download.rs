@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 
 use super::server::{Reaction, Server, client, gzip, hasty, options};
 use crate::disk::{RootedPath, TempFile};
-use crate::failure::{ExitCode, Failure};
+use crate::failure::{Classify, ExitCode};
 use crate::hash::Sha256Digest;
 use crate::http::{
     Client, ClientOptions, DownloadRequest, Downloaded, HttpError, NoProgress, Progress,

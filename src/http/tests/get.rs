@@ -6,7 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
 use super::server::{Reaction, Server, client, gzip, options};
-use crate::failure::{ExitCode, Failure};
+use crate::failure::{Classify, ExitCode};
 use crate::http::{
     Client, ClientOptions, GetRequest, HttpError, Overflow, PostRequest, Proxies, ProxyUrl,
     TransportKind,
@@ -150,7 +150,7 @@ async fn document_as_a_whole_has_a_time_limit() {
     let request = GetRequest::new(server.url("/"), CAP);
     let error = Client::new(limits).unwrap().get(&request).await.unwrap_err();
     assert_eq!(error.transport_kind(), Some(TransportKind::TimedOut));
-    assert!(error.hints()[0].contains("TF_REGISTRY_CLIENT_TIMEOUT"));
+    assert!(error.hints()[0].to_string().contains("TF_REGISTRY_CLIENT_TIMEOUT"));
 }
 
 #[tokio::test]

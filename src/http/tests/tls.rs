@@ -10,7 +10,7 @@ use tempfile::TempDir;
 use tokio_rustls::TlsAcceptor;
 
 use super::server::{Reaction, Server, hasty, options};
-use crate::failure::Failure;
+use crate::failure::Classify;
 use crate::http::{
     Client, ClientIdentity, ClientOptions, GetRequest, HttpError, SpecifiedBy, TransportKind,
 };
@@ -52,7 +52,7 @@ async fn unknown_authority_is_not_tried_again_and_has_a_hint() {
     let error = Client::new(options()).unwrap().get(&request).await.unwrap_err();
     assert_eq!(error.transport_kind(), Some(TransportKind::UnknownIssuer));
     assert!(!error.to_string().contains("tries"), "{error}");
-    assert!(error.hints()[0].contains("--ca-file"));
+    assert!(error.hints()[0].to_string().contains("--ca-file"));
 }
 
 #[tokio::test]

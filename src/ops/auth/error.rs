@@ -8,14 +8,14 @@ use crate::auth::login::{ListenError, RandomError};
 use crate::auth::{ExchangeError, StorageError, variable_for};
 use crate::disk::DiskError;
 use crate::document::LoginServiceError;
-use crate::failure::{Advice, ExitCode, Failure, PlainError};
+use crate::failure::{Classification, Classify, Diagnostic, ExitCode};
 use crate::http::HttpError;
 use crate::registry::DiscoveryError;
 
 #[derive(Debug, thiserror::Error)]
 pub enum LoginError {
     #[error(transparent)]
-    Plain(#[from] PlainError),
+    Plain(#[from] Diagnostic),
     #[error("cannot find out how to log in to `{host}`")]
     Discovery { host: Hostname, source: Arc<DiscoveryError> },
     #[error("cannot log in to `{host}`")]
@@ -38,21 +38,21 @@ pub enum LoginError {
     Disk(#[from] DiskError),
 }
 
-impl Failure for LoginError {
-    fn advice(&self) -> Advice {
+impl Classify for LoginError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Plain(error) => error.advice(),
-            Self::Discovery { source, .. } => source.advice(),
+            Self::Plain(error) => error.classify(),
+            Self::Discovery { source, .. } => source.classify(),
             Self::Service { host, .. } => ExitCode::Remote.hints([
                 "if this is your host, fix `login.v1` in its discovery document".to_owned(),
                 by_hand(host),
             ]),
-            Self::Listen(error) => error.advice(),
-            Self::Random(error) => error.advice(),
-            Self::Exchange { source, .. } => source.advice(),
-            Self::Check { source, .. } => source.advice(),
-            Self::Storage(error) => error.advice(),
-            Self::Disk(error) => error.advice(),
+            Self::Listen(error) => error.classify(),
+            Self::Random(error) => error.classify(),
+            Self::Exchange { source, .. } => source.classify(),
+            Self::Check { source, .. } => source.classify(),
+            Self::Storage(error) => error.classify(),
+            Self::Disk(error) => error.classify(),
             Self::Input(_) => ExitCode::Local.into(),
             Self::Interrupted => ExitCode::Interrupted.into(),
         }

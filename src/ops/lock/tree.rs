@@ -16,7 +16,7 @@ use tokio::task::yield_now;
 use crate::address::{Platform, ProviderAddr, Tool};
 use crate::disk::{self, RootedPath};
 use crate::document::{MODULE_LOCK_NAME, PackageId, Verdict};
-use crate::failure::{ExitCode, Failure};
+use crate::failure::{Classify, ExitCode};
 use crate::hash::{HashScheme, PackageHash};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::error::VERB_OF_LOCK;

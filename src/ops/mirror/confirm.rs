@@ -11,7 +11,7 @@ use parking_lot::MutexGuard;
 
 use crate::address::ProviderAddr;
 use crate::document::PackageId;
-use crate::failure::{ExitCode, Failure};
+use crate::failure::{Classify, ExitCode};
 use crate::ops::PackageFailure;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::run::{Run, offer, registry_sums};

@@ -11,7 +11,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::address::ProviderAddr;
 use crate::document::{PackageId, Verdict, WantedVersions, Withheld};
-use crate::failure::{ExitCode, Failure};
+use crate::failure::{Classify, ExitCode};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::lock::lock_mirror;
 use crate::ops::mirror::plan::wanted;

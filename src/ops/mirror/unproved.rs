@@ -8,7 +8,7 @@ use parking_lot::MutexGuard;
 
 use crate::address::ProviderAddr;
 use crate::document::{PackageId, Verdict};
-use crate::failure::{ExitCode, Failure, with_causes};
+use crate::failure::{Classify, ExitCode, with_causes};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::run::{Run, kept_outcome};
 use crate::ops::packages::pipeline::{Prepared, heaviest_first};
@@ -45,7 +45,7 @@ impl Run<'_> {
     }
 
     /// One registry that does not respond must not be waited for again and again.
-    pub(super) fn note_silence(&self, id: &PackageId, failure: &dyn Failure) {
+    pub(super) fn note_silence(&self, id: &PackageId, failure: &dyn Classify) {
         if failure.exit_code() != ExitCode::NotFound {
             self.silent().insert(id.addr.clone());
         }

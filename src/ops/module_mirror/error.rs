@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use crate::address::PackagePlaceError;
 use crate::disk::DiskError;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::hash::Sha256Digest;
 use crate::ops::{ModuleInstallError, ModuleMismatch};
 use crate::package::ModulePackError;
@@ -101,12 +101,12 @@ impl From<DiskError> for ModuleMirrorError {
     }
 }
 
-impl Failure for ModuleMirrorError {
-    fn advice(&self) -> Advice {
+impl Classify for ModuleMirrorError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Get(source) => source.advice(),
-            Self::Pack(source) => source.advice(),
-            Self::Store(source) => source.advice(),
+            Self::Get(source) => source.classify(),
+            Self::Pack(source) => source.classify(),
+            Self::Store(source) => source.classify(),
             Self::Place(_) => ExitCode::Local.into(),
             Self::Taken { .. } => ExitCode::Local
                 .hint("a plain web server cannot tell the two apart; mirror one of them into another directory"),

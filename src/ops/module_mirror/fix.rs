@@ -12,7 +12,7 @@ use super::rules::DeniedModules;
 use super::{MirrorModulesRequest, ModuleMirrorError};
 use crate::address::{ModuleSource, PackagePlace, RemoteModule};
 use crate::document::ModuleEvidence;
-use crate::failure::{ExitCode, Failure};
+use crate::failure::{Classify, ExitCode};
 use crate::http::SpecifiedBy;
 use crate::ops::{ModuleOrigins, OpError, Remedy, Reporter, Verification};
 use crate::registry::NamedModule;

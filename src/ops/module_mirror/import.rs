@@ -30,7 +30,7 @@ use super::{MirrorModulesRequest, ModuleMirrorError};
 use crate::address::{ModuleAddr, PackagePlace, RemoteModule};
 use crate::disk::{self, DiskError, TempFile};
 use crate::document::{KeptFile, ModuleEvidence, ServicePath};
-use crate::failure::{ExitCode, Failure as _};
+use crate::failure::{Classify as _, ExitCode};
 use crate::http::AllowedHosts;
 use crate::http::SpecifiedBy;
 use crate::ops::blocking::on_blocking_pool;
@@ -481,7 +481,7 @@ impl Import<'_> {
 /// No server is involved, so what looks like its failure is caused by the disk.
 fn damaged(error: ModuleFetchError) -> ModuleFetchError {
     if !matches!(error, ModuleFetchError::Git { .. })
-        || error.advice().exit_code != ExitCode::Remote
+        || error.classify().exit_code != ExitCode::Remote
     {
         return error;
     }

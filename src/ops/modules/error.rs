@@ -6,7 +6,7 @@ use crate::address::ModuleAddr;
 use crate::config::OpenCall;
 use crate::disk::DiskError;
 use crate::document::{LockedModule, MODULE_LOCK_NAME, RefusedRelease};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::ops::error::without_date;
 use crate::ops::{ModuleMismatch, ModuleOrigins, OpError, OtherDirectory};
 use crate::package::{DirectoryHashError, ModuleFilesError};
@@ -101,26 +101,26 @@ impl ModuleInstallError {
     }
 }
 
-impl Failure for ModuleInstallError {
-    fn advice(&self) -> Advice {
+impl Classify for ModuleInstallError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Registry(source) => source.advice(),
-            Self::ReleaseDate { source, .. } => without_date(source.advice()),
+            Self::Registry(source) => source.classify(),
+            Self::ReleaseDate { source, .. } => without_date(source.classify()),
             Self::NoMatchingVersion { addr, newest: None, .. } => ExitCode::NotFound.hint(format!(
                 "check the address, because some registries list no versions for an unknown module; run `provender versions {addr}` to list prereleases"
             )),
             Self::NoMatchingVersion { addr, .. } => ExitCode::NotFound
                 .hint(format!("run `provender versions {addr}` to list the available versions")),
-            Self::Refused(source) => source.advice(),
-            Self::Fetch(source) => source.advice(),
-            Self::Disk(source) => source.advice(),
-            Self::Files(source) => source.advice(),
+            Self::Refused(source) => source.classify(),
+            Self::Fetch(source) => source.classify(),
+            Self::Disk(source) => source.classify(),
+            Self::Files(source) => source.classify(),
             Self::LockMismatch(mismatch) => ExitCode::Verification.hint(mismatch_hint(mismatch)),
             Self::OtherDirectory(_) => ExitCode::Verification.hint(CHANGED),
             Self::NotLocked { .. } => {
                 ExitCode::Difference.hint("run `provender lock`, then commit the file")
             }
-            Self::Hash(source) => source.advice(),
+            Self::Hash(source) => source.classify(),
             Self::SamePackage(_) => ExitCode::Local.into(),
         }
     }

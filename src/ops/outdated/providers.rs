@@ -11,7 +11,7 @@ use jiff::Timestamp;
 
 use crate::address::{ModuleAddr, ProviderAddr, Tool};
 use crate::document::AvailableVersions;
-use crate::failure::{ExitCode, Failure};
+use crate::failure::{Classify, ExitCode};
 use crate::ops::modules::binding::read_module_lock;
 use crate::ops::outdated::modules::{Asker, ModuleQuestion};
 use crate::ops::packages::selection::{Candidates, Chosen};
@@ -128,7 +128,7 @@ impl OutdatedReport {
 
     /// The exit code of the most serious failure.
     pub fn exit_code(&self) -> Option<ExitCode> {
-        ExitCode::gravest(self.failures.iter().map(Failure::exit_code))
+        ExitCode::gravest(self.failures.iter().map(Classify::exit_code))
     }
 }
 

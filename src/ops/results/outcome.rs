@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::document::{PackageId, Verdict};
-use crate::failure::{ExitCode, Failure};
+use crate::failure::{Classify, ExitCode};
 use crate::ops::{ModuleOutcome, OpError, PackageFailure};
 use crate::store::CacheContents;
 use crate::version::Version;
@@ -175,6 +175,6 @@ impl Summary {
 
     /// The exit code of the most serious failure; `None` if there was no failure.
     pub fn exit_code(&self) -> Option<ExitCode> {
-        ExitCode::gravest(self.errors().map(Failure::exit_code))
+        ExitCode::gravest(self.errors().map(Classify::exit_code))
     }
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::address::ProviderAddr;
 use crate::document::{PackageId, Verdict};
-use crate::failure::{ExitCode, Failure};
+use crate::failure::{Classify, ExitCode};
 use crate::ops::error::for_all_roots;
 use crate::ops::{Action, Finding, FindingKind, OpError, PackageOutcome, Remedy, Summary};
 use crate::version::Version;
@@ -116,7 +116,7 @@ impl Verification {
     /// The exit code of the most serious problem or failure; `None` if there is none.
     pub fn exit_code(&self) -> Option<ExitCode> {
         let found = self.remaining().map(|finding| finding.kind.exit_code());
-        ExitCode::gravest(found.chain(self.summary.errors().map(Failure::exit_code)))
+        ExitCode::gravest(found.chain(self.summary.errors().map(Classify::exit_code)))
     }
 
     /// Adds the problems of the verification `before` that `--fix` has repaired, marked as fixed.

@@ -1,7 +1,7 @@
 //! The results for the root modules of a tree.
 
 use crate::address::Tool;
-use crate::failure::{ExitCode, Failure};
+use crate::failure::{Classify, ExitCode};
 use crate::ops::{OpError, SourcedRoot, Summary};
 
 #[derive(Debug, Default)]
@@ -43,6 +43,6 @@ impl TreeSummary {
     /// The exit code of the most serious failure; `None` if there was no failure.
     pub fn exit_code(&self) -> Option<ExitCode> {
         let errors = self.summaries().flat_map(Summary::errors);
-        ExitCode::gravest(errors.map(Failure::exit_code))
+        ExitCode::gravest(errors.map(Classify::exit_code))
     }
 }

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use crate::address::{Platform, ProviderAddr, Tool};
 use crate::document::PackageId;
-use crate::failure::{ExitCode, Failure};
+use crate::failure::{Classify, ExitCode};
 use crate::http::SpecifiedBy;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::lock::lock_mirror;

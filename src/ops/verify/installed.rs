@@ -17,7 +17,7 @@ use futures_util::stream;
 use crate::address::{Platform, ProviderAddr};
 use crate::disk::{self, FileStamp, RootedPath};
 use crate::document::{MODULE_LOCK_NAME, PackageId, ProviderLock};
-use crate::failure::{ExitCode, Failure, with_causes};
+use crate::failure::{Classify, ExitCode, with_causes};
 use crate::hash::{HashScheme, PackageHash};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::lock::hashes::{HashedPackage, Hasher};

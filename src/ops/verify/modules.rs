@@ -18,7 +18,7 @@ use futures_util::stream;
 use crate::address::{CallKey, ModuleSource};
 use crate::config::{OpenCall, RootModule, TreeModule};
 use crate::document::{LockedModule, ModuleLock, ModuleRecord, ModulesManifest};
-use crate::failure::{ExitCode, Failure, with_causes};
+use crate::failure::{Classify, ExitCode, with_causes};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::modules::binding::{gap, read_module_lock};
 use crate::ops::modules::install::start_walk;

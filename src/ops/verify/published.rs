@@ -12,7 +12,7 @@ use futures_util::stream;
 
 use crate::address::ProviderAddr;
 use crate::document::PackageId;
-use crate::failure::{ExitCode, Failure, with_causes};
+use crate::failure::{Classify, ExitCode, with_causes};
 use crate::http::AccessRules;
 use crate::ops::lock::hashes::Hasher;
 use crate::ops::packages::ahead::Contents;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use super::format::ModuleFormat;
 use crate::disk;
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::package::archive_error::ArchiveError;
 
 /// Why a module archive cannot be unpacked. Entry names are escaped and shortened.
@@ -40,13 +40,13 @@ pub enum ModuleArchiveError {
     TooManyEntries { limit: usize },
 }
 
-impl Failure for ModuleArchiveError {
-    fn advice(&self) -> Advice {
+impl Classify for ModuleArchiveError {
+    fn classify(&self) -> Classification {
         match self {
             Self::Read { source, .. } | Self::Write { source, .. } => {
                 ExitCode::Local.hints(disk::hint(source))
             }
-            Self::Zip { source } => source.advice(),
+            Self::Zip { source } => source.classify(),
             Self::Damaged { format, .. } => ExitCode::Verification.hint(format!(
                 "if the archive has a format other than `{format}`, add `?archive=FORMAT` to the module source"
             )),

@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use super::archive::ModuleLimits;
 use crate::address::{passes_git, plain_name};
 use crate::disk::{DiskError, WalkLimits, walk};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 
 /// Git's own files. They are not part of the module, and differ between equal clones.
 pub(super) const OF_GIT: &str = ".git";
@@ -35,8 +35,8 @@ pub enum ModuleFilesError {
     },
 }
 
-impl Failure for ModuleFilesError {
-    fn advice(&self) -> Advice {
+impl Classify for ModuleFilesError {
+    fn classify(&self) -> Classification {
         match self {
             Self::Read { .. } => ExitCode::Local.into(),
             Self::TooLarge { .. } => {

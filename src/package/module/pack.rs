@@ -19,7 +19,7 @@ use zip::{CompressionMethod, DateTime, System, ZIP64_BYTES_THR, ZipWriter};
 
 use crate::address::passes_git;
 use crate::disk::{self, DiskError, SafePath, open_file};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::package::ModuleLimits;
 
 /// Why a directory cannot be packed.
@@ -39,10 +39,10 @@ pub enum ModulePackError {
     TooLarge(u64),
 }
 
-impl Failure for ModulePackError {
-    fn advice(&self) -> Advice {
+impl Classify for ModulePackError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Disk(source) => source.advice(),
+            Self::Disk(source) => source.classify(),
             Self::Write(source) => ExitCode::Local.hints(disk::hint(source)),
             Self::Empty | Self::Name(_) | Self::TooManyFiles(_) | Self::TooLarge(_) => {
                 ExitCode::Verification.into()

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use crate::address::{OciNameError, OciRepository};
 use crate::auth::OciLoginError;
 use crate::document::{JsonError, json};
-use crate::failure::{Advice, ExitCode, Failure};
+use crate::failure::{Classification, Classify, ExitCode};
 use crate::http::{Answer, HttpError, allow_hint};
 use crate::secret::RedactedUrl;
 
@@ -87,12 +87,12 @@ fn short(text: &str) -> String {
     crate::secret::excerpt(text, 200).replace(char::is_control, "")
 }
 
-impl Failure for OciError {
-    fn advice(&self) -> Advice {
+impl Classify for OciError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Http(error) => error.advice(),
-            Self::Login(error) => error.advice(),
-            Self::Name(error) => error.advice(),
+            Self::Http(error) => error.classify(),
+            Self::Login(error) => error.classify(),
+            Self::Name(error) => error.classify(),
             Self::Unauthorized { registry, .. } => ExitCode::Authentication
                 .hint(format!("log in with `docker login {registry}` or `podman login {registry}`")),
             Self::Withheld { registry } => ExitCode::Authentication.hint(allow_hint(registry)),

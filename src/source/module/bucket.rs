@@ -16,7 +16,7 @@ use crate::config::{
     Environment, environment, home_dir, variables_of_aws_profile, variables_of_named_profile,
 };
 use crate::disk::{DiskError, RootedPath, on_blocking_pool};
-use crate::failure::{ExitCode, Failure, PlainError};
+use crate::failure::{Classify, Diagnostic, ExitCode};
 use crate::hash::Sha256Digest;
 use crate::http::{Access, Client, SpecifiedBy, place_of};
 use crate::package::{ModuleArchiveError, ModuleLimits, ModuleTarget, digest_of_module};
@@ -149,7 +149,7 @@ impl Login {
     }
 
     /// The variables in which the library looks for settings.
-    fn variables(&self, environment: &Environment) -> Result<Vec<(String, String)>, PlainError> {
+    fn variables(&self, environment: &Environment) -> Result<Vec<(String, String)>, Diagnostic> {
         let owned = |(name, value): (&str, &str)| (name.to_owned(), value.to_owned());
         let named = |name: &str, value: &str| owned((name, value));
         if matches!(self, Self::Any | Self::Environment) {
@@ -187,7 +187,7 @@ fn is_of_server((name, _): &(&str, &str)) -> bool {
         || [environment::AWS_ALLOW_HTTP, environment::GOOGLE_BASE_URL].contains(name)
 }
 
-fn without_key(profile: &str) -> PlainError {
+fn without_key(profile: &str) -> Diagnostic {
     let error = format!("the AWS profile `{profile}` does not exist, or has no access key");
     // The name comes from a configuration, so it must not be in a command.
     let hint = "for a profile with SSO or a role, remove `aws_profile` from the module source, and run `eval \"$(aws configure export-credentials --profile NAME --format env)\"`";

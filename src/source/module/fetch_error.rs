@@ -7,7 +7,7 @@ use url::Url;
 
 use crate::address::{Organisation, OutsidePackage};
 use crate::disk::{DetachError, DiskError};
-use crate::failure::{Advice, ExitCode, Failure, PlainError};
+use crate::failure::{Classification, Classify, Diagnostic, ExitCode};
 use crate::http::{HttpError, allow_hint, place_of};
 use crate::package::{ChecksumTextError, ModuleArchiveError};
 use crate::registry::OciError;
@@ -17,7 +17,7 @@ use crate::secret::RedactedUrl;
 #[derive(Debug, thiserror::Error)]
 pub enum ModuleFetchError {
     #[error(transparent)]
-    Plain(#[from] PlainError),
+    Plain(#[from] Diagnostic),
     #[error("the package must be downloaded, but `--offline` forbids that")]
     Offline,
     #[error("its URL is not valid")]
@@ -110,19 +110,19 @@ impl ModuleFetchError {
     }
 }
 
-impl Failure for ModuleFetchError {
-    fn advice(&self) -> Advice {
+impl Classify for ModuleFetchError {
+    fn classify(&self) -> Classification {
         match self {
-            Self::Plain(error) => error.advice(),
-            Self::Http { source } => source.advice(),
-            Self::Archive(source) => source.advice(),
-            Self::Oci(source) => source.advice(),
-            Self::Disk(source) | Self::Detach(DetachError::Disk(source)) => source.advice(),
-            Self::Git { words, .. } => GitTrouble::of(words).advice(),
+            Self::Plain(error) => error.classify(),
+            Self::Http { source } => source.classify(),
+            Self::Archive(source) => source.classify(),
+            Self::Oci(source) => source.classify(),
+            Self::Disk(source) | Self::Detach(DetachError::Disk(source)) => source.classify(),
+            Self::Git { words, .. } => GitTrouble::of(words).classify(),
             Self::NoSuchRef { reference } if reference.len() < 40 && reference.bytes().all(|it| it.is_ascii_hexdigit()) => {
                 ExitCode::NotFound.hint("a short commit id can be ambiguous; use the full one")
             }
-            Self::NoSuchRef { .. } => GitTrouble::NoRef.advice(),
+            Self::NoSuchRef { .. } => GitTrouble::NoRef.classify(),
             Self::Status { status: 401 | 403, .. } => ExitCode::Authentication.into(),
             Self::Status { status: 404 | 410, .. } => ExitCode::NotFound.hint(
                 "check the module source; a server may hide packages from requests without credentials",
@@ -269,7 +269,7 @@ impl GitTrouble {
         }
     }
 
-    fn advice(self) -> Advice {
+    fn classify(self) -> Classification {
         match self {
             Self::Credentials => ExitCode::Authentication.hint(
                 "git has no login for this server, or the server rejected it; check your credential helper, `~/.netrc` or `ssh-agent`",

@@ -4,7 +4,7 @@
 use crate::address::{OciRepository, query_pairs, split_query};
 use crate::disk::{RootedPath, TempFile, on_blocking_pool};
 use crate::document::{ArtifactType, OciManifest};
-use crate::failure::{ExitCode, PlainError};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::hash::Sha256Digest;
 use crate::package::{ModuleFormat, ModuleLimits, unpack_module};
 use crate::registry::{OciRegistry, PulledManifest};
@@ -48,7 +48,7 @@ pub(super) async fn get(
 fn package(
     repository: &OciRepository,
     found: &PulledManifest,
-) -> Result<(Sha256Digest, u64), PlainError> {
+) -> Result<(Sha256Digest, u64), Diagnostic> {
     let manifest = found.manifest.as_ref().filter(|it| it.artifact_type == ArtifactType::Module);
     let package = manifest.and_then(OciManifest::package).filter(|it| it.size <= ARCHIVE_CAP);
     let package = package.map(|package| (package.digest, package.size));
@@ -58,7 +58,7 @@ fn package(
     })
 }
 
-fn parse(url: &str) -> Result<(OciRepository, Reference), PlainError> {
+fn parse(url: &str) -> Result<(OciRepository, Reference), Diagnostic> {
     let (place, query) = split_query(url);
     let repository = place.strip_prefix("oci://").unwrap_or_default().parse();
     let repository: OciRepository = repository.map_err(|_| bad_source())?;
@@ -83,7 +83,7 @@ fn is_tag(text: &str) -> bool {
         && !text.starts_with(['.', '-'])
 }
 
-fn bad_source() -> PlainError {
+fn bad_source() -> Diagnostic {
     let error = "the source is not `oci://REGISTRY/REPOSITORY`, with at most `?tag=TAG` or `?digest=DIGEST`";
     ExitCode::Local.error(error)
 }

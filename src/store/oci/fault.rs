@@ -5,7 +5,7 @@ use std::path::Path;
 
 use crate::address::OciNameError;
 use crate::disk::{DiskError, RemoteFault};
-use crate::failure::{Failure, with_causes};
+use crate::failure::{Classify, with_causes};
 use crate::registry::OciError;
 
 /// Returns a closure that adds the `action` and the `place` of a file to a registry's error.
@@ -24,7 +24,7 @@ pub(super) fn bad_name<'p>(
     move |error| of(action, place, &error)
 }
 
-fn of(action: &'static str, place: &Path, error: &impl Failure) -> DiskError {
-    let (message, advice) = (with_causes(error), error.advice());
+fn of(action: &'static str, place: &Path, error: &impl Classify) -> DiskError {
+    let (message, advice) = (with_causes(error), error.classify());
     DiskError::on(action, place)(io::Error::other(RemoteFault { message, advice }))
 }

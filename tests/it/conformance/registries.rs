@@ -11,7 +11,7 @@ use std::path::Path;
 use provender::address::Tool;
 use provender::config::{Environment, RootModule, ToolChoice};
 use provender::document::{FileNames, Locks, Verdict};
-use provender::failure::{ExitCode, Failure};
+use provender::failure::{Classify, ExitCode};
 use provender::ops::{
     Fetcher, Kinds, ModuleOrigins, OpError, PackageSizes, SeenSigners, SignaturePolicy,
     SilentReporter, Summary,

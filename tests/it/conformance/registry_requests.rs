@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use provender::config::Environment;
 use provender::document::PackageId;
-use provender::registry::{CallError, DiscoveryError, RegistryError};
+use provender::registry::{CallError, RegistryError};
 use serde_json::{Value, json};
 
 use super::registry_client::{Clients, hostname, provider, wait_for};
@@ -90,7 +90,7 @@ fn no_service(case: &Value) -> Result<(), String> {
     let is_absent = matches!(
         *error,
         RegistryError::Call(CallError::Discovery { ref source, .. })
-            if matches!(**source, DiscoveryError::NotOffered { ref others, .. } if others.is_empty())
+            if source.to_string().contains("does not offer a registry of this kind")
     );
     same(&is_absent, &true).map_err(|_| error.to_string())
 }

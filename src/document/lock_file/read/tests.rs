@@ -1,7 +1,7 @@
 //! Tests of reading: locations, attacks and messages.
 
 use super::*;
-use crate::failure::Failure;
+use crate::failure::Classify;
 
 fn refused(text: &str) -> HclFileError {
     Locks::parse(text, Tool::Terraform).unwrap_err()
@@ -39,7 +39,7 @@ fn merge_conflicts_are_named() {
     let text = "provider \"a.b/c/d\" {\n<<<<<<< HEAD\n  version = \"1.0.0\"\n=======\n  version = \"1.0.1\"\n>>>>>>> other\n}\n";
     let error = refused(text);
     assert_eq!(error.to_string(), "line 2, column 1: the file has an unresolved merge conflict");
-    assert!(error.hints()[0].contains("git checkout --ours"));
+    assert!(error.hints()[0].to_string().contains("git checkout --ours"));
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Tests of reading: contents, locations and attacks.
 
 use super::*;
-use crate::failure::Failure;
+use crate::failure::Classify;
 
 const HASH: &str = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";
 
@@ -61,7 +61,7 @@ fn merge_conflicts_are_named_with_advice() {
     let text = format!("{}<<<<<<< HEAD\n=======\n>>>>>>> x\n", block("a", ""));
     let error = refused(&text);
     assert_eq!(error.to_string(), "line 5, column 1: the file has an unresolved merge conflict");
-    assert!(error.hints()[0].contains("git checkout --ours"));
+    assert!(error.hints()[0].to_string().contains("git checkout --ours"));
 }
 
 #[test]
@@ -72,7 +72,7 @@ fn what_newer_versions_write_is_refused_and_not_dropped() {
         &block("a", "signed_by = \"x\"\n"),
         &block("a", "origin {}\n"),
     ] {
-        assert!(refused(text).hints()[0].contains("newer version"), "{text}");
+        assert!(refused(text).hints()[0].to_string().contains("newer version"), "{text}");
     }
 }
 

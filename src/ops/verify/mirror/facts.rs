@@ -12,7 +12,7 @@ use tokio::sync::Semaphore;
 
 use crate::disk::{self, FileStamp, TreeFile};
 use crate::document::PackageId;
-use crate::failure::{ExitCode, Failure, with_causes};
+use crate::failure::{Classify, ExitCode, with_causes};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::{OpError, PackageFailure};

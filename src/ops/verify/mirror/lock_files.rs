@@ -21,7 +21,7 @@ use parking_lot::{Mutex, MutexGuard};
 use crate::address::Platform;
 use crate::disk::{self, RootedPath, TempDir};
 use crate::document::{OfferedVersion, PackageId, ProviderLock, Verdict};
-use crate::failure::{ExitCode, Failure, with_causes};
+use crate::failure::{Classify, ExitCode, with_causes};
 use crate::hash::{HashScheme, PackageHash};
 use crate::http::Memo;
 use crate::ops::blocking::on_blocking_pool;

@@ -9,7 +9,7 @@ use provender::address::{Hostname, Platform, ProviderAddr, ProviderSource, Tool}
 use provender::auth::{Credentials, variable_for};
 use provender::config::{CliConfig, Environment, ProviderRequest};
 use provender::disk::SafePath;
-use provender::failure::Failure;
+use provender::failure::Classify;
 use provender::hash::{PackageHash, Sha256Digest};
 use provender::secret::RedactedUrl;
 use provender::version::{Prereleases, Version, VersionConstraints};
@@ -53,7 +53,7 @@ fn text(input: &[u8]) -> Cow<'_, str> {
 /// What parses prints a text that parses to the same.
 fn same_again<T>(text: &str) -> Option<T>
 where
-    T: FromStr<Err: Failure> + Display + PartialEq + std::fmt::Debug,
+    T: FromStr<Err: Classify> + Display + PartialEq + std::fmt::Debug,
 {
     let value: T = told(text.parse())?;
     let again = value.to_string().parse().ok();

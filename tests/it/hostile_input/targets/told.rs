@@ -1,14 +1,17 @@
 //! Strangers also control the text of errors, so building the messages is part of the search.
 
-use provender::failure::Failure;
+use provender::failure::Classify;
 use provender::failure::with_causes;
 
 /// The value, or nothing once the error has been told in full.
-pub(super) fn told<T, E: Failure>(outcome: Result<T, E>) -> Option<T> {
+pub(super) fn told<T, E: Classify>(outcome: Result<T, E>) -> Option<T> {
     match outcome {
         Ok(value) => Some(value),
         Err(error) => {
-            assert!(!with_causes(&error).is_empty() && !error.hints().contains(&String::new()));
+            assert!(
+                !with_causes(&error).is_empty()
+                    && error.hints().iter().all(|hint| !hint.to_string().is_empty())
+            );
             None
         }
     }
