@@ -138,8 +138,8 @@ fn paths(case: &Value) -> Result<(), String> {
         platform: text(case, "platform").parse().expect("a platform"),
     };
     let layout = MirrorLayout::new("");
-    same(&PathBuf::from(layout.unpacked(&id)), &PathBuf::from(text(case, "unpacked")))?;
-    same(&PathBuf::from(layout.archive(&id)), &PathBuf::from(text(case, "packed")))
+    same(&layout.unpacked(&id).unchecked().to_owned(), &PathBuf::from(text(case, "unpacked")))?;
+    same(&layout.archive(&id).unchecked().to_owned(), &PathBuf::from(text(case, "packed")))
 }
 
 fn platform(case: &Value) -> Result<(), String> {
