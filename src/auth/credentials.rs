@@ -94,13 +94,13 @@ impl Credentials {
     async fn look_up(&self, host: &Hostname) -> Option<HostCredentials> {
         if let Some(Entry { token, source }) = self.entries.get(host) {
             if token.as_ref().is_some_and(|it| it.expose().trim().contains(char::is_control)) {
-                log::warn!("not using the token in {source}: it contains a control character");
+                tracing::warn!("not using the token in {source}: it contains a control character");
             }
             return self.configured(host);
         }
         let asked = self.from_helper(host).await;
         let found = asked.unwrap_or_else(|error| {
-            log::warn!("not using a token for `{host}`: {error}");
+            tracing::warn!("not using a token for `{host}`: {error}");
             None
         });
         if found.is_none() {
@@ -112,7 +112,7 @@ impl Credentials {
     /// Warns if a stored token for this host is not used.
     pub fn warn_of_unread(&self, host: &Hostname) {
         if let Some(reason) = self.unread(host) {
-            log::warn!("{reason}");
+            tracing::warn!("{reason}");
         }
     }
 

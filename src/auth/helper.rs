@@ -111,7 +111,7 @@ impl CredentialsHelper {
         host: &Hostname,
         token: Option<&Secret>,
     ) -> Result<Vec<u8>, HelperError> {
-        log::info!(
+        tracing::info!(
             "asking the credentials helper `{}` to {verb} the token for `{host}`",
             self.name
         );

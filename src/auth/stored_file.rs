@@ -64,7 +64,7 @@ pub(super) async fn forget(path: &Path, host: &Hostname) -> Result<Edited, Stora
     if let Some(Err(error)) =
         path.parent().map(|dir| disk::remove_stale_temps(&RootedPath::new(dir)))
     {
-        log::debug!("{error}");
+        tracing::debug!("{error}");
     }
     if !read(path)?.holds(host) {
         return Ok(Edited::default());
@@ -96,7 +96,7 @@ async fn lock(path: &Path) -> Result<FileLock, StorageError> {
     };
     let tell = || {
         let path = path.display();
-        log::warn!("waiting for another process to finish editing `{path}`");
+        tracing::warn!("waiting for another process to finish editing `{path}`");
     };
     disk::when_free(look, tell).await
 }

@@ -116,7 +116,7 @@ pub(super) fn fault(
     place: &Path,
     error: &object_store::Error,
 ) -> DiskError {
-    log::info!("{}", loggable(error));
+    tracing::info!("{}", loggable(error));
     let of_system = match Refusal::of(error) {
         Refusal::Missing => io::ErrorKind::NotFound,
         Refusal::Denied | Refusal::Unknown => io::ErrorKind::PermissionDenied,

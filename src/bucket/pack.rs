@@ -75,7 +75,7 @@ impl Pack {
             Some((at, block)) if *at == start => Arc::clone(block),
             Some(_) | None => {
                 let block = unpacked(&self.bytes[start..end]);
-                let block = block.inspect_err(|error| log::info!("a pack is damaged: {error}"));
+                let block = block.inspect_err(|error| tracing::info!("a pack is damaged: {error}"));
                 Arc::new(block.unwrap_or_default())
             }
         };

@@ -13,6 +13,7 @@ use object_store::{
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinSet;
+use tracing::Instrument;
 
 use crate::http::Watch;
 
@@ -76,7 +77,7 @@ impl Uploads {
         if let Err(error) = self.send_parts(&mut *upload, file, size.div_ceil(PART)).await {
             // Otherwise, the bucket's owner pays for the parts until a lifecycle rule deletes them.
             if let Err(error) = upload.abort().await {
-                log::info!("cannot delete the parts of `{key}`: {error}");
+                tracing::info!("cannot delete the parts of `{key}`: {error}");
             }
             return Err(error);
         }
@@ -93,7 +94,7 @@ impl Uploads {
         let mut sending = JoinSet::new();
         for _ in 0..count {
             let (room, part) = self.next_part(file).await?;
-            let request = upload.put_part(part.into());
+            let request = upload.put_part(part.into()).in_current_span();
             sending.spawn(async move {
                 let sent = request.await;
                 drop(room);

@@ -83,7 +83,7 @@ impl Bucket {
         temporary: &RootedPath,
     ) -> Result<Self, DiskError> {
         if let Err(error) = disk::remove_stale_temps(temporary) {
-            log::info!("{error}");
+            tracing::info!("{error}");
         }
         let scratch = TempDir::create_private_in(temporary)?;
         let root = PathBuf::from(place.to_string());
@@ -253,7 +253,7 @@ impl Bucket {
         let may_exist = !self.listing().lacks(&name);
         let read = || {
             let found = self.wait(self.object(&name, PACK_CAP));
-            found.inspect_err(|error| log::info!("{error}")).ok().flatten()
+            found.inspect_err(|error| tracing::info!("{error}")).ok().flatten()
         };
         self.documents.pack(dir, may_exist, read)
     }

@@ -107,7 +107,7 @@ impl CredentialsPlaces {
         let mut credentials = Credentials::new(environment, config);
         match find_helper(config, &self.helper_dirs) {
             Some(Ok(helper)) => credentials = credentials.with_helper(helper),
-            Some(Err(error)) => log::warn!("ignoring the credentials helper: {error}"),
+            Some(Err(error)) => tracing::warn!("ignoring the credentials helper: {error}"),
             None => {}
         }
         credentials

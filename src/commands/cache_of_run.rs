@@ -68,7 +68,7 @@ impl CacheOfRun {
                     let cause = std::error::Error::source(error);
                     let cause = cause.map(|cause| format!(": {cause}")).unwrap_or_default();
                     let text = format!("not using the package cache: {error}{cause}");
-                    if self.is_named { printer.warning(&text) } else { log::info!("{text}") }
+                    if self.is_named { printer.warning(&text) } else { tracing::info!("{text}") }
                 })
                 .ok()
         });
@@ -80,7 +80,7 @@ impl CacheOfRun {
         if let Some(Some(cache)) = self.filled.get()
             && let Err(error) = trim_cache(cache.clone()).await
         {
-            log::info!("cannot trim the package cache: {error}");
+            tracing::info!("cannot trim the package cache: {error}");
         }
     }
 }

@@ -381,7 +381,7 @@ impl<'e> Context<'e> {
                 self.printer.warning(&text);
             } else {
                 // The home directory is often read-only in containers.
-                log::info!("{text}");
+                tracing::info!("{text}");
             }
         }
     }

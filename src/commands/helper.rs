@@ -141,7 +141,7 @@ fn get(host: &Hostname, hosts: &KeyringHosts) -> Result<Option<Secret>, HelperCa
         None => hosts.remove(host),
     };
     if let Err(error) = noted {
-        log::warn!("cannot update the list of hosts in the keyring: {error}");
+        tracing::warn!("cannot update the list of hosts in the keyring: {error}");
     }
     Ok(token)
 }

@@ -87,7 +87,7 @@ async fn signal() {
     use tokio::signal::unix::{SignalKind, signal};
     let streams = [SignalKind::terminate(), SignalKind::hangup(), SignalKind::quit()].map(signal);
     let [Ok(mut terminate), Ok(mut hang_up), Ok(mut quit)] = streams else {
-        log::debug!("cannot wait for signals");
+        tracing::debug!("cannot wait for signals");
         return std::future::pending().await;
     };
     tokio::select! {
@@ -107,7 +107,7 @@ pub(super) fn outlive_file_size_limit() {
     // Once a signal has a handler, its default action no longer applies. The handler stays
     // installed.
     if let Err(error) = signal(SignalKind::from_raw(FILE_SIZE_EXCEEDED)) {
-        log::debug!("exceeding the file size limit will end the process: {error}");
+        tracing::debug!("exceeding the file size limit will end the process: {error}");
     }
 }
 
@@ -123,7 +123,7 @@ async fn signal() {
 /// If signals cannot be caught, the system's default action applies, so wait forever.
 async fn ignore_unavailable(result: io::Result<()>) {
     if let Err(error) = result {
-        log::debug!("cannot wait for the interrupt signal: {error}");
+        tracing::debug!("cannot wait for the interrupt signal: {error}");
         std::future::pending::<()>().await;
     }
 }

@@ -25,7 +25,7 @@ pub(super) fn caught<T>(work: impl FnOnce() -> Result<T, CommandError>) -> Resul
 fn note(panic: &PanicHookInfo<'_>) {
     let place = panic.location().map(ToString::to_string);
     let shown = format!("{}: {}", place.unwrap_or_default(), text(panic.payload()));
-    log::info!("panic at {shown}");
+    tracing::info!("panic at {shown}");
     let mut first = FIRST.lock();
     first.get_or_insert(shown);
 }

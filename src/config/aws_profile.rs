@@ -43,7 +43,7 @@ pub fn variables_of_aws_profile(environment: &Environment) -> Vec<(&'static str,
     };
     let found: Vec<_> = found.collect();
     if found.iter().any(|(key, _)| *key == "services") && !is_set(environment::AWS_ENDPOINT_URL) {
-        log::info!("the profile `{profile}` is not used, because it has `services`");
+        tracing::info!("the profile `{profile}` is not used, because it has `services`");
         return Vec::new();
     }
     let mut variables = Vec::new();
@@ -84,7 +84,7 @@ pub fn variables_of_named_profile(
 /// Without the file, the environment decides alone.
 fn read(file: &Path) -> String {
     let bytes = disk::read_capped(file, CAP);
-    let bytes = bytes.inspect_err(|error| log::debug!("{error}")).unwrap_or_default();
+    let bytes = bytes.inspect_err(|error| tracing::debug!("{error}")).unwrap_or_default();
     String::from_utf8_lossy(&bytes).into_owned()
 }
 

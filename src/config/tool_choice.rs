@@ -47,7 +47,7 @@ impl ToolChoice {
 
     /// The choice of the project file at `path`.
     pub fn of_project_file(tool: Tool, path: &Path) -> Self {
-        log::info!("using `{tool}` because of `{}`", path.display());
+        tracing::info!("using `{tool}` because of `{}`", path.display());
         Self { tool, by: ChosenBy::ProjectFile }
     }
 
@@ -91,7 +91,7 @@ impl ToolChoice {
 
     fn by_signs(signs: Signs, place: &str) -> Option<Self> {
         let (tool, sign) = signs.agreed()?;
-        log::info!("{place}: using `{tool}` because of `{sign}`");
+        tracing::info!("{place}: using `{tool}` because of `{sign}`");
         let by = ChosenBy::Signs;
         Some(Self { tool, by })
     }

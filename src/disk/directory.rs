@@ -206,7 +206,7 @@ fn rename_in_two_steps(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
     if let Err(error) = fs::rename(from, to) {
         // Restore the old state. If that fails as well, report only the first error.
         if fs::rename(&old, to).is_err() {
-            log::warn!("the previous content of `{}` is in `{}`", to.display(), old.display());
+            tracing::warn!("the previous content of `{}` is in `{}`", to.display(), old.display());
             let _ = aside.inner.keep();
         }
         return Err(DiskError::on("replace", to)(error));

@@ -84,7 +84,7 @@ pub(super) fn judged(
         Err(TryLockError::Error(error)) if system::has_no_locks(&error) => {
             // Each message is shown once, so this one names the file system, not the file.
             let root = system::file_system_of(path).display();
-            log::warn!(
+            tracing::warn!(
                 "the file system at `{root}` does not support locks; continuing without them"
             );
             Ok(Some(false))

@@ -65,9 +65,9 @@ impl Drop for Leftover {
         let size = self.path.symlink_metadata().map_or(0, |found| found.len());
         let whole = self.whole.load(Ordering::Relaxed).max(size);
         if self.is_wanted && size > 0 && whole >= WORTH_KEEPING {
-            log::info!("keeping `{}` for the next run", self.path.display());
+            tracing::info!("keeping `{}` for the next run", self.path.display());
         } else if let Err(error) = std::fs::remove_file(&self.path) {
-            log::info!("cannot remove `{}`: {error}", self.path.display());
+            tracing::info!("cannot remove `{}`: {error}", self.path.display());
         }
     }
 }

@@ -34,7 +34,7 @@ pub fn remove_stale_temps(dir: &RootedPath) -> Result<usize, DiskError> {
         };
         match remove_dir_all(&dir.join(entry.file_name())) {
             Ok(()) => removed += 1,
-            Err(error) => log::info!("{error}: {}", error.source),
+            Err(error) => tracing::info!("{error}: {}", error.source),
         }
     }
     Ok(removed)

@@ -124,7 +124,7 @@ pub fn touch(path: &RootedPath) {
 }
 
 fn log_failure(error: &DiskError) {
-    log::debug!("{error}: {}", error.source);
+    tracing::debug!("{error}: {}", error.source);
 }
 
 fn set_modified(path: &Path, time: SystemTime) -> Result<(), DiskError> {

@@ -4,6 +4,8 @@ use std::cell::Cell;
 use std::io;
 use std::thread::{self, Scope, ScopedJoinHandle};
 
+use tracing::Span;
+
 /// The HCL reader allows [`MAX_DEPTH`](crate::document::hcl::MAX_DEPTH) levels of nesting, and
 /// evaluation recurses as deep. In an unoptimised build, this exceeds the default thread stack of 2
 /// MiB.
@@ -32,9 +34,10 @@ pub fn spawn_deep<'scope, T: Send + 'scope>(
     work: impl FnOnce() -> T + Send + 'scope,
 ) -> io::Result<ScopedJoinHandle<'scope, T>> {
     let builder = thread::Builder::new().stack_size(STACK_BYTES);
-    builder.spawn_scoped(scope, || {
+    let span = Span::current();
+    builder.spawn_scoped(scope, move || {
         IS_DEEP.set(true);
-        work()
+        span.in_scope(work)
     })
 }
 

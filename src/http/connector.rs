@@ -84,7 +84,7 @@ impl Service {
             client.limits().head + Duration::from_secs(size / SLOWEST_UPLOAD)
         };
         let sender = client.client_for(client.packages(), &url, client.by()).await?;
-        log::info!("{} `{}`", head.method, RedactedUrl::of(&url));
+        tracing::info!("{} `{}`", head.method, RedactedUrl::of(&url));
         let is_get = head.method == Method::GET;
         let form = body.as_bytes().filter(|_| head.method == Method::POST);
         let secrets = secrets_of(&url, &head.headers, form.map_or(&[], |it| it));
@@ -92,13 +92,17 @@ impl Service {
         let sending = sending.body(reqwest::Body::wrap(body)).send();
         let response = match receive(sending, &url, TransportKind::Stalled, limit).await {
             Err(error) if is_beside(&url) => {
-                log::info!("no credentials from `{}`: {}", RedactedUrl::of(&url), error.reason());
+                tracing::info!(
+                    "no credentials from `{}`: {}",
+                    RedactedUrl::of(&url),
+                    error.reason()
+                );
                 return Err(HttpError::NoBucketCredentials.into());
             }
             response => response?,
         };
         let (status, headers) = (response.status(), response.headers().clone());
-        log::info!("{} from `{}`", status.as_u16(), RedactedUrl::of(&url));
+        tracing::info!("{} from `{}`", status.as_u16(), RedactedUrl::of(&url));
         if is_beside(&url) && !status.is_success() {
             return Err(HttpError::NoBucketCredentials.into());
         }

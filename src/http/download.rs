@@ -99,7 +99,7 @@ impl Client {
             if !is_pieced || downloaded.digest == digest {
                 return Ok(downloaded);
             }
-            log::info!(
+            tracing::info!(
                 "the parts of `{}` do not match, starting over",
                 RedactedUrl::of(&request.url)
             );

@@ -240,7 +240,7 @@ async fn send(
         let _ = target.set_username("");
         let _ = target.set_password(None);
     }
-    log::info!("{method} `{}`", RedactedUrl::of(url));
+    tracing::info!("{method} `{}`", RedactedUrl::of(url));
     let mut sending = client.request(method, target).headers(headers);
     if !matches!(request.content, Content::Nothing) {
         // The library does not know the size of a stream.
@@ -296,10 +296,10 @@ const SHOWN_HEADERS: [&str; 12] = [
 
 fn log_head(response: &reqwest::Response, url: &Url) {
     let status = response.status().as_u16();
-    log::info!("{status} from `{}` ({:?})", RedactedUrl::of(url), response.version());
+    tracing::info!("{status} from `{}` ({:?})", RedactedUrl::of(url), response.version());
     for name in SHOWN_HEADERS {
         if let Some(value) = text(response.headers(), name) {
-            log::debug!("  {name}: {value}");
+            tracing::debug!("  {name}: {value}");
         }
     }
 }

@@ -201,7 +201,7 @@ fn without_body(reply: &Reply) -> Answer {
 async fn read_error_body(reply: &mut Reply, cap: u64, limits: Limits) -> Vec<u8> {
     let body = read_body(reply, cap.min(ERROR_BODY_CAP), Overflow::Cut, limits).await;
     body.unwrap_or_else(|error| {
-        log::info!(
+        tracing::info!(
             "cannot read the body from `{}`: {}",
             RedactedUrl::of(&reply.url),
             error.reason()

@@ -45,7 +45,7 @@ fn with_login(url: &Url, logins: &[Login], access: Access) -> Url {
     let found = logins.iter().find(named);
     if access < Access::HostLogin {
         if let (Some(_), Some(place)) = (found, place) {
-            log::warn!(
+            tracing::warn!(
                 "not sending the login for `{place}`, because you did not name this URL yourself; if its contents may become public, allow it with `--allow-host {place}`"
             );
         }

@@ -25,6 +25,7 @@ use futures_util::FutureExt;
 use reqwest::header::HeaderMap;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::JoinHandle;
+use tracing::Instrument;
 use url::Url;
 
 use crate::http::exchange::{AttemptError, Outgoing, Reply, exchange};
@@ -87,7 +88,7 @@ impl Origin {
         }
         let end = self.fetch(self.total.saturating_sub(count)..self.total).await;
         let end = end.inspect_err(|error| {
-            log::info!("no end of `{}`: {}", RedactedUrl::of(&self.url), error.reason());
+            tracing::info!("no end of `{}`: {}", RedactedUrl::of(&self.url), error.reason());
             self.budget().refuse_pieces();
         });
         end.ok()
@@ -149,12 +150,12 @@ impl Piece {
     fn request(origin: &Arc<Origin>, range: Range<u64>) -> Self {
         let (origin, has_arrived) = (Arc::clone(origin), Arc::new(AtomicBool::new(false)));
         let arrived = Arc::clone(&has_arrived);
-        let request = tokio::spawn(async move {
+        let request = async move {
             let piece = origin.fetch(range).await?;
             arrived.store(true, Ordering::Relaxed);
             Ok(piece)
-        });
-        Self { request, has_arrived }
+        };
+        Self { request: tokio::spawn(request.in_current_span()), has_arrived }
     }
 }
 
@@ -185,7 +186,10 @@ impl Pieces {
             return None;
         }
         let shares = origin.client.shares(SHARES_FOR_PIECES)?;
-        log::info!("fetching `{}` over {CONNECTIONS} connections", RedactedUrl::of(&origin.url));
+        tracing::info!(
+            "fetching `{}` over {CONNECTIONS} connections",
+            RedactedUrl::of(&origin.url)
+        );
         let mut pieces = Self {
             origin: Arc::new(origin),
             start,
@@ -233,7 +237,7 @@ impl Pieces {
     /// Fetches no more pieces from this host.
     pub(super) fn give_up(self, reason: &str) {
         let url = RedactedUrl::of(&self.origin.url);
-        log::info!("continuing `{url}` over one connection: {reason}");
+        tracing::info!("continuing `{url}` over one connection: {reason}");
         self.origin.budget().refuse_pieces();
     }
 

@@ -30,7 +30,7 @@ impl Client {
         let form =
             form_urlencoded::Serializer::new(String::new()).extend_pairs(request.fields).finish();
         let limits = self.limits();
-        log::info!("POST `{}`", RedactedUrl::of(&request.url));
+        tracing::info!("POST `{}`", RedactedUrl::of(&request.url));
         let client = self.client_for(self.documents(), &request.url, self.by());
         let client = client.await?;
         let work = async {

@@ -19,7 +19,9 @@ pub fn may_refer_to(from: &Url, to: &Url) -> bool {
     }
     let host = to.host_str().filter(|_| to.scheme() == "http" && to.host() == from.host());
     if let Some(host) = host {
-        log::warn!("`{host}` refers to itself with `http://`, so the connection is not encrypted");
+        tracing::warn!(
+            "`{host}` refers to itself with `http://`, so the connection is not encrypted"
+        );
     }
     host.is_some()
 }

@@ -46,7 +46,7 @@ impl RetryPolicy {
     pub(super) fn is_too_long(&self, url: &Url, asked: Option<Duration>) -> bool {
         let too_long = asked.filter(|&asked| asked > self.patience);
         if let Some(asked) = too_long {
-            log::warn!(
+            tracing::warn!(
                 "`{}` asks to wait {asked:.0?}, which is longer than {:.0?}: not retrying",
                 RedactedUrl::of(url),
                 self.patience
@@ -64,7 +64,7 @@ impl RetryPolicy {
         asked: Option<Duration>,
     ) -> Duration {
         let wait = self.wait(tries, asked, random());
-        log::info!(
+        tracing::info!(
             "`{}`: {reason}; retrying in {wait:.1?} ({} of {} retries)",
             RedactedUrl::of(url),
             tries,

@@ -54,14 +54,14 @@ fn verifier(options: &ClientOptions) -> Result<Verifier, HttpError> {
     let mut verifier = Verifier::new(provider().signature_verification_algorithms);
     for certificate in options.trust_store.certificates() {
         if let Err(error) = verifier.trust(certificate) {
-            log::debug!("skipping a CA certificate of the system: {error}");
+            tracing::debug!("skipping a CA certificate of the system: {error}");
         }
     }
     for path in &options.ca_files {
         add_file(&mut verifier, path)?;
     }
     if verifier.count() == 0 {
-        log::warn!(
+        tracing::warn!(
             "found no CA certificates; install the system's, or check `SSL_CERT_FILE` and `SSL_CERT_DIR`"
         );
     }

@@ -139,7 +139,7 @@ impl<'a> Transfer<'a> {
             let Some(pause) = tries.pause_after(&error) else {
                 // Another run may be able to use the partial file, so finish writing it.
                 if let Err(error) = self.sink.finish().await {
-                    log::info!("{error}");
+                    tracing::info!("{error}");
                 }
                 return Err(error.into_error(tries.count));
             };
@@ -218,7 +218,7 @@ impl<'a> Transfer<'a> {
         self.is_pieced = false;
         self.total = None;
         if self.offset > 0 {
-            log::info!("starting `{}` over", RedactedUrl::of(&self.request.url));
+            tracing::info!("starting `{}` over", RedactedUrl::of(&self.request.url));
             self.offset = 0;
             self.restarts += 1;
             self.sink.restart().await?;
@@ -265,7 +265,11 @@ impl<'a> Transfer<'a> {
         };
         match range {
             Some(range) if is_same && !reply.is_compressed() => {
-                log::info!("resuming `{}` at byte {}", RedactedUrl::of(&reply.url), self.offset);
+                tracing::info!(
+                    "resuming `{}` at byte {}",
+                    RedactedUrl::of(&reply.url),
+                    self.offset
+                );
                 self.is_pieced = true;
                 let total = range.last + 1;
                 self.check_size(total)?;

@@ -51,7 +51,7 @@ impl TrustStore {
         if cfg!(any(target_os = "macos", windows)) {
             let loaded = rustls_native_certs::load_native_certs();
             for error in loaded.errors {
-                log::info!("skipping CA certificates: {error}");
+                tracing::info!("skipping CA certificates: {error}");
             }
             return loaded.certs;
         }
@@ -75,7 +75,7 @@ impl TrustStore {
 
 fn certificates_in(path: &Path) -> Vec<CertificateDer<'static>> {
     let bytes = read_capped(path, CA_FILE_CAP).unwrap_or_else(|error| {
-        log::info!("skipping CA certificates: {error}");
+        tracing::info!("skipping CA certificates: {error}");
         Vec::new()
     });
     // Each block is parsed alone, so that a damaged one does not hide the next.

@@ -53,7 +53,7 @@ async fn list_providers(root: &RootModule) -> Result<Vec<ListedPackage>, OpError
         let installed = match source.available_versions(addr).await {
             Ok(answer) => answer.versions.iter().map(|it| it.version.to_string()).collect(),
             Err(error) => {
-                log::debug!("{error}");
+                tracing::debug!("{error}");
                 Vec::new()
             }
         };

@@ -21,6 +21,7 @@ mod packages;
 mod reporter;
 mod results;
 mod roots;
+mod spans;
 mod verify;
 mod versions;
 

@@ -85,7 +85,9 @@ impl DiscoveryClient {
     async fn discover(&self, host: &Hostname) -> Result<Services, DiscoveryError> {
         let url = host.url("/.well-known/terraform.json");
         if let Some(services) = self.overrides.get(host) {
-            log::info!("services of `{host}` come from its `host` block in the CLI configuration");
+            tracing::info!(
+                "services of `{host}` come from its `host` block in the CLI configuration"
+            );
             let values = services.services.iter().map(|(id, value)| (id.clone(), text(value)));
             let login = services.services.get(LOGIN).map(json_of_setting);
             return Ok(Services::new(host.clone(), url, values.collect()).with_login(login));

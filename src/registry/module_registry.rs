@@ -199,7 +199,9 @@ impl ModuleRegistryClient {
     async fn token_for(&self, addr: &ModuleAddr, asked: &Url, location: &Url) -> Option<Secret> {
         if !is_same_realm(asked, location) {
             let (host, url) = (addr.hostname().for_display(), RedactedUrl::of(location));
-            log::info!("the token for `{host}` is not sent to `{url}`, which is another server");
+            tracing::info!(
+                "the token for `{host}` is not sent to `{url}`, which is another server"
+            );
             return None;
         }
         self.caller.discovery.token(addr.hostname()).await
@@ -229,7 +231,7 @@ impl ModuleRegistryClient {
 fn tell_unparsable(addr: &ModuleAddr, answer: &AvailableModuleVersions) {
     for text in &answer.unparsable {
         let text = excerpt(text, 60).replace(char::is_control, "");
-        log::warn!("skipped an invalid version of module `{addr}`: `{text}`");
+        tracing::warn!("skipped an invalid version of module `{addr}`: `{text}`");
     }
 }
 

@@ -142,12 +142,12 @@ impl SourceChain {
                     if let Some(stop) = stop {
                         warn_of_stop(id, serving[stop]);
                     }
-                    log::info!("{id} comes from {}", link.name);
+                    tracing::info!("{id} comes from {}", link.name);
                     let owner = link.owner;
                     return Ok(PackageMeta { owner, ..meta });
                 }
                 Err(error) if error.is_absence() => {
-                    log::info!("{} does not have {id}: {error}", link.name);
+                    tracing::info!("{} does not have {id}: {error}", link.name);
                     absences.push(error);
                 }
                 Err(error) => return Err(error),
@@ -177,7 +177,7 @@ impl ServingRule {
 
 /// Warns that `terraform` and `tofu` never reach the method that has the package.
 fn warn_of_stop(id: &PackageId, link: &ChainLink) {
-    log::warn!(
+    tracing::warn!(
         "`terraform` and `tofu` cannot download `{}` {}: they stop at {}, which does not have it; move that method to the end, or exclude the provider from it",
         id.addr,
         id.version,

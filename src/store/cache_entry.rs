@@ -78,7 +78,7 @@ impl CacheEntry {
         };
         let Some(archive) = IntactArchive::check(claim, scrutiny)? else {
             if is_there {
-                log::info!(
+                tracing::info!(
                     "{} in the package cache is damaged and will be downloaded again",
                     self.digest
                 );
@@ -96,7 +96,7 @@ impl CacheEntry {
             // The archive was copied or restored unchanged. With the new stamp, the next use need
             // not read it.
             record.archive = archive.stamp();
-            self.write(&record).unwrap_or_else(|error| log::debug!("{error}"));
+            self.write(&record).unwrap_or_else(|error| tracing::debug!("{error}"));
         }
         Ok(Some(archive))
     }
@@ -114,7 +114,7 @@ impl CacheEntry {
         };
         let Some(verdict) = proof.verdict_at(SystemTime::now(), &self.cache.revocations().all())
         else {
-            log::info!("{id} is signed by a revoked key, so its cached archive is not used");
+            tracing::info!("{id} is signed by a revoked key, so its cached archive is not used");
             return Ok(None);
         };
         if self.cache.needs_signature(id) && !matches!(verdict, Verdict::Signed { .. }) {

@@ -134,7 +134,7 @@ impl InstallStore {
             return Ok(());
         };
         if let Err(error) = disk::make_executable(&plugin) {
-            log::info!("{error} ({}): copying {id} instead", error.source);
+            tracing::info!("{error} ({}): copying {id} instead", error.source);
             let (dir, staged) = (self.dir(id), self.staging(id)?);
             disk::copy_tree(dir.unchecked(), staged.path(), CopyOptions::RESOLVED)?;
             disk::make_executable(&staged.path().join(plugin.file_name().unwrap_or_default()))?;
@@ -228,7 +228,7 @@ impl InstalledPackage {
             Content::Cached { files, .. } => files,
         };
         let placement = disk::copy_tree(files, to, CopyOptions::REFLINKED)?;
-        log::info!("placed the files of {} by {placement}", self.id);
+        tracing::info!("placed the files of {} by {placement}", self.id);
         Ok(())
     }
 
@@ -261,7 +261,7 @@ impl InstalledPackage {
         if let Some(sibling) = sibling {
             let staged = self.store.staging(&self.id)?;
             if disk::copy_tree(&sibling, staged.path(), CopyOptions::HARD_LINKED).is_ok() {
-                log::info!("linked {} to its files in another root module", self.id);
+                tracing::info!("linked {} to its files in another root module", self.id);
                 return Ok(staged);
             }
         }

@@ -67,7 +67,7 @@ impl InstalledNotes {
             return;
         };
         if let Err(error) = disk::write_atomically(&self.place(key), text.as_bytes()) {
-            log::debug!("{error}: {}", error.source);
+            tracing::debug!("{error}: {}", error.source);
         }
     }
 
@@ -81,7 +81,7 @@ impl InstalledNotes {
             if !read(&note).is_some_and(is_current)
                 && let Err(error) = disk::remove_dir_all(&note)
             {
-                log::debug!("{error}: {}", error.source);
+                tracing::debug!("{error}: {}", error.source);
             }
         }
     }

@@ -275,7 +275,7 @@ impl MirrorStore {
             (Ok(Some(digest)), None) => disk::sha256(&archive)? == digest,
             (Ok(None), _) => false,
             (Err(flaw), _) => {
-                log::info!("{id} is not proved: {flaw}");
+                tracing::info!("{id} is not proved: {flaw}");
                 false
             }
         };
@@ -408,7 +408,7 @@ impl MirrorStore {
         const LEVELS: usize = 7;
         let removed = self.tree.directory().map(|dir| disk::remove_stale_temps_below(dir, LEVELS));
         if let Err(error) = removed.unwrap_or_else(|| self.tree.tidy()) {
-            log::info!("{error}");
+            tracing::info!("{error}");
         }
     }
 
@@ -468,5 +468,5 @@ pub fn read_document<T>(
 /// The `h1:` hash of an archive; `None` if the package is not valid. Blocks.
 pub(super) fn h1_if_valid(archive: &Path) -> Option<PackageHash> {
     let h1 = crate::package::h1_of_zip(archive);
-    h1.inspect_err(|error| log::info!("{}: {error}", archive.display())).ok()
+    h1.inspect_err(|error| tracing::info!("{}: {error}", archive.display())).ok()
 }

@@ -143,7 +143,7 @@ impl ModuleCache {
             // The problem is at the destination, or the tree was replaced just now.
             return copied.map(|_| false).map_err(StoreError::from);
         }
-        log::info!(
+        tracing::info!(
             "a package of `{}` in the package cache is damaged and will be downloaded again",
             record.source
         );
@@ -370,7 +370,7 @@ impl ModuleCache {
     }
 
     fn lock(&self, key: ModuleKey) -> Result<FileLock, StoreError> {
-        let waiting = || log::warn!("waiting for another process that uses the package cache");
+        let waiting = || tracing::warn!("waiting for another process that uses the package cache");
         let lock = FileLock::exclusive(&self.layout().lock(key.0), waiting);
         Ok(lock?)
     }

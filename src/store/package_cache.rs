@@ -108,7 +108,7 @@ impl PackageCache {
         match create_missing(&layout) {
             // Restored caches often lack empty directories.
             Err(error) if error.is_forbidden() && layout.root().unchecked().is_dir() => {
-                log::debug!("{error}: {}", error.source);
+                tracing::debug!("{error}: {}", error.source);
             }
             created => created?,
         }
@@ -118,7 +118,7 @@ impl PackageCache {
     fn of(layout: CacheLayout) -> Self {
         let writers = writers(&layout);
         if writers == Writers::Anyone {
-            log::info!(
+            tracing::info!(
                 "every user can write to the package cache `{}`, so its packages are copied and hashed before use, \
                  and its records are ignored",
                 layout.dir().display()
@@ -223,7 +223,7 @@ impl PackageCache {
 
     /// Locks the entry of `digest`, and waits if another process holds the lock. Blocks.
     pub fn entry(&self, digest: Sha256Digest) -> Result<CacheEntry, StoreError> {
-        let waiting = || log::warn!("waiting for another process that uses the package cache");
+        let waiting = || tracing::warn!("waiting for another process that uses the package cache");
         let lock = match FileLock::exclusive(&self.layout.lock(digest), waiting) {
             Err(error) if self.is_only_readable(&error, digest) => None,
             other => Some(other?),

@@ -68,7 +68,7 @@ impl PluginCache {
     /// files are not read if `cache` remembers them.
     pub fn hash(&self, id: &PackageId, cache: Option<&PackageCache>) -> Option<PackageHash> {
         self.entries.hash(id, cache).unwrap_or_else(|error| {
-            log::info!("skipping an entry of the plugin cache: {error}");
+            tracing::info!("skipping an entry of the plugin cache: {error}");
             None
         })
     }
@@ -116,7 +116,7 @@ impl PluginCache {
         if let (Some(notes), Some(key)) = (notes, key) {
             notes.add(entry.unchecked(), key, package.h1());
         }
-        log::info!("added {id} to the plugin cache");
+        tracing::info!("added {id} to the plugin cache");
         Ok(())
     }
 
@@ -133,14 +133,14 @@ impl PluginCache {
         if let Some(plugin) = self.entries.unexecutable_plugin(id)
             && let Err(error) = disk::make_executable(&plugin)
         {
-            log::info!("{error}: {}", error.source);
+            tracing::info!("{error}: {}", error.source);
         }
         if is_same(entry.unchecked(), place.unchecked()) {
             return Ok(());
         }
         if let Err(error) = disk::link_dir(entry.unchecked(), &place) {
             let cause = &error.source;
-            log::info!("{error} ({cause}): copying {id} instead");
+            tracing::info!("{error} ({cause}): copying {id} instead");
             let staged = store.staging(id)?;
             copy_unchanged(entry.unchecked(), h1, &staged)?;
             staged.persist(&place)?;

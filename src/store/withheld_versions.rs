@@ -203,7 +203,7 @@ impl MirrorStore {
         if proofs.record_of(id).is_none()
             && let Err(error) = self.record_unproved(id, proofs)
         {
-            log::info!("{id} cannot come back: {error}");
+            tracing::info!("{id} cannot come back: {error}");
         }
     }
 

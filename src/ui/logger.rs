@@ -1,44 +1,64 @@
-//! Sends records of the `log` crate to the printer: `info` needs `-v`, `debug` needs `-vv`.
+//! Sends the `tracing` events of this crate to the printer.
+//!
+//! `warn!` is a warning. `info!` needs `-v` and `debug!` needs `-vv`; their lines start with the label
+//! of the innermost span, which names the package that is being worked on.
 
-use log::{Level, LevelFilter, Log, Metadata, Record};
+use std::fmt;
+
+use tracing::field::Field;
+use tracing::span::{Attributes, Id};
+use tracing::{Event, Level, Subscriber};
+use tracing_subscriber::filter::Targets;
+use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
+use tracing_subscriber::registry::{LookupSpan, Registry};
 
 use crate::ui::{Printer, Verbosity};
 
-struct PrinterLogger {
+struct PrinterLayer {
     printer: Printer,
 }
 
-impl Log for PrinterLogger {
-    fn enabled(&self, metadata: &Metadata<'_>) -> bool {
-        // Only this program's records: the HTTP and TLS crates log headers, which may contain
-        // secrets.
-        metadata.target().starts_with("provender")
-    }
+/// The value of a span's only field.
+struct Label(String);
 
-    fn log(&self, record: &Record<'_>) {
-        if !self.enabled(record.metadata()) {
-            return;
-        }
-        let text = record.args().to_string();
-        match record.level() {
-            Level::Error | Level::Warn => self.printer.warning(&text),
-            Level::Info => self.printer.detail(&text, false),
-            Level::Debug | Level::Trace => self.printer.detail(&text, true),
+impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for PrinterLayer {
+    fn on_new_span(&self, attributes: &Attributes<'_>, id: &Id, context: Context<'_, S>) {
+        let mut label = String::new();
+        attributes.record(&mut |_: &Field, value: &dyn fmt::Debug| label = format!("{value:?}"));
+        if let Some(span) = context.span(id) {
+            span.extensions_mut().insert(Label(label));
         }
     }
 
-    fn flush(&self) {}
+    fn on_event(&self, event: &Event<'_>, context: Context<'_, S>) {
+        // Our events have no field but their message.
+        let mut text = String::new();
+        event.record(&mut |_: &Field, value: &dyn fmt::Debug| text = format!("{value:?}"));
+        let level = *event.metadata().level();
+        if level <= Level::WARN {
+            // Without a label, so that a warning that several packages cause is printed once.
+            return self.printer.warning(&text);
+        }
+        if let Some(span) = context.event_span(event)
+            && let Some(Label(label)) = span.extensions().get()
+        {
+            text = format!("{label}: {text}");
+        }
+        self.printer.detail(&text, level > Level::INFO);
+    }
 }
 
-/// Sends the log records of this crate to `printer`. A second call in the same process has no
-/// effect.
+/// Sends the events of this crate to `printer`. A second call in the same process has no effect.
 pub fn install_logger(printer: &Printer) {
     let level = match printer.verbosity() {
-        Verbosity::Quiet | Verbosity::Normal => LevelFilter::Warn,
-        Verbosity::Verbose => LevelFilter::Info,
-        Verbosity::Debug => LevelFilter::Debug,
+        Verbosity::Quiet | Verbosity::Normal => Level::WARN,
+        Verbosity::Verbose => Level::INFO,
+        Verbosity::Debug => Level::DEBUG,
     };
-    if log::set_boxed_logger(Box::new(PrinterLogger { printer: printer.clone() })).is_ok() {
-        log::set_max_level(level);
-    }
+    // The HTTP crates log headers, which may contain secrets (promise 5).
+    let own_events = Targets::new().with_target(env!("CARGO_CRATE_NAME"), level);
+    let layer = PrinterLayer { printer: printer.clone() };
+    let subscriber = Registry::default().with(layer).with(own_events);
+    // Fails only if there is one already.
+    let _ = tracing::subscriber::set_global_default(subscriber);
 }

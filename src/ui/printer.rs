@@ -96,7 +96,7 @@ impl Printer {
     pub fn show_bars(&self, show: bool) {
         let Some(bars) = &self.bars else { return };
         if let Err(error) = bars.clear() {
-            log::debug!("cannot remove the progress bars: {error}");
+            tracing::debug!("cannot remove the progress bars: {error}");
         }
         let target = if show { ProgressDrawTarget::stderr } else { ProgressDrawTarget::hidden };
         bars.set_draw_target(target());

@@ -106,7 +106,7 @@ async fn accept(socket: TcpListener, state: Arc<CallbackState>) {
             }
             // Usually temporary, such as too many open files.
             Err(error) => {
-                log::debug!("cannot accept a callback connection: {error}");
+                tracing::debug!("cannot accept a callback connection: {error}");
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
         }
@@ -129,7 +129,7 @@ async fn serve(stream: TcpStream, state: Arc<CallbackState>) {
         .header_read_timeout(HEAD_TIMEOUT)
         .serve_connection(TokioIo::new(stream), service_fn(answer));
     if let Err(error) = served.await {
-        log::debug!("a callback connection failed: {error}");
+        tracing::debug!("a callback connection failed: {error}");
     }
     drop(closing);
 }
@@ -155,7 +155,7 @@ impl CallbackState {
         let callback = match Callback::parse(query, &self.state) {
             Ok(callback) => callback,
             Err(error) => {
-                log::info!("rejected a callback request: {error}");
+                tracing::info!("rejected a callback request: {error}");
                 return plain(
                     StatusCode::BAD_REQUEST,
                     "This request does not belong to the current login.",

@@ -70,7 +70,7 @@ async fn sockets(port: u16) -> io::Result<Vec<TcpListener>> {
     match TcpListener::bind((Ipv6Addr::LOCALHOST, port)).await {
         Ok(socket) => sockets.push(socket),
         Err(error) if error.kind() == ErrorKind::AddrInUse => return Err(error),
-        Err(error) => log::debug!("not listening on `[::1]:{port}`: {error}"),
+        Err(error) => tracing::debug!("not listening on `[::1]:{port}`: {error}"),
     }
     Ok(sockets)
 }

@@ -22,7 +22,7 @@ pub(super) fn usual_entries(environment: &Environment) -> Vec<Entry> {
     let entries: Result<Vec<_>, _> = found.collect();
     let entries = entries.unwrap_or_else(|error| {
         let reason = with_causes(&error);
-        log::warn!("like `tofu`, not using the logins of Docker and Podman: {reason}");
+        tracing::warn!("like `tofu`, not using the logins of Docker and Podman: {reason}");
         Vec::new()
     });
     entries.concat()

@@ -44,7 +44,7 @@ impl LoginHelper {
         let Some(path) = found else {
             return Err(OciLoginError::NotInstalled { program, file: self.file.clone() });
         };
-        log::info!("asking `{program}` for the login for `{registry}`");
+        tracing::info!("asking `{program}` for the login for `{registry}`");
         let answer = match run(&path, ["get"], Some(&format!("https://{registry}"))).await {
             Ok(answer) => answer,
             Err(source) => return Err(OciLoginError::Run { program, source: Arc::new(source) }),

@@ -58,7 +58,7 @@ impl BodySchema {
     /// can lead to any file (promise 5).
     pub(super) fn pass_over(&self, kind: &str, at: impl FnOnce() -> Location) {
         if self.others.is_some_and(|others| !others.contains(&kind)) {
-            log::info!("{}: skipped a block of an unknown type", at());
+            tracing::info!("{}: skipped a block of an unknown type", at());
         }
     }
 }

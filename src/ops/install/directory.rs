@@ -15,6 +15,7 @@ use crate::ops::packages::ahead::Contents;
 use crate::ops::packages::obtain::Obtainer;
 use crate::ops::packages::pipeline::{Prepared, Slot, heaviest_first};
 use crate::ops::packages::prior::Prior;
+use crate::ops::spans::package_span;
 use crate::ops::{Action, Choice, Fetcher, PackageFailure, PackageOutcome, PlatformChoice};
 use crate::ops::{Summary, Wish};
 use crate::source::Source;
@@ -80,7 +81,7 @@ pub async fn install_into_directory(
             Err(failure) => failed(id, failure),
         }
     };
-    let packages = heaviest_first(wanted.packages, request.jobs, prepare, work).await;
+    let packages = heaviest_first(wanted.packages, request.jobs, package_span, prepare, work).await;
     let mut summary = Summary { packages, failures: wanted.failures, ..Summary::default() };
     summary.sort();
     summary

@@ -142,7 +142,7 @@ impl Wanted {
             return Ok(None);
         }
         cache.link(id, &h1, store)?;
-        log::info!("linked {id} to the plugin cache");
+        tracing::info!("linked {id} to the plugin cache");
         Ok(Some(Linked { h1, verdict }))
     }
 }
@@ -153,6 +153,7 @@ async fn locked(cache: &PluginCache, id: &PackageId) -> Result<EntryLock, StoreE
         let (cache, id) = (cache.clone(), id.clone());
         move || cache.try_lock(&id)
     };
-    let tell = || log::warn!("waiting for another process that is adding {id} to the plugin cache");
+    let tell =
+        || tracing::warn!("waiting for another process that is adding {id} to the plugin cache");
     when_free(look, tell).await
 }

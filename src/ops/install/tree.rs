@@ -37,7 +37,7 @@ pub struct InstallTreeRequest<'s> {
 fn remove_leftovers(data_dirs: &[RootedPath]) {
     for dir in data_dirs.iter().filter(|dir| dir.unchecked().is_dir()) {
         if let Err(error) = disk::remove_stale_temps(dir) {
-            log::info!("{error}: {}", error.source);
+            tracing::info!("{error}: {}", error.source);
         }
     }
 }

@@ -19,6 +19,7 @@ use crate::ops::blocking::on_blocking_pool;
 use crate::ops::install::one::Order;
 use crate::ops::install::site::{Done, Site, VERB};
 use crate::ops::packages::pipeline::{Prepared, Slot, heaviest_first};
+use crate::ops::spans::package_span;
 use crate::ops::{Fetcher, OpError, PackageFailure};
 use crate::store::PackageCache;
 
@@ -44,7 +45,7 @@ pub(in crate::ops) async fn install_packages<'a>(
     };
     let prepare = |(id, sites)| work.prepare(id, sites);
     let install = |needed, slot| work.install(needed, slot);
-    heaviest_first(needs, jobs, prepare, install).await;
+    heaviest_first(needs, jobs, |(id, _)| package_span(id), prepare, install).await;
 }
 
 /// A package that is missing in some root modules.
@@ -161,7 +162,7 @@ impl Work<'_> {
 fn cache_in_one_of(dirs: &[PathBuf]) -> Option<PackageCache> {
     dirs.iter().find_map(|dir| {
         let made = PackageCache::temporary_in(dir);
-        made.inspect_err(|error| log::info!("cannot create a temporary package cache: {error}"))
+        made.inspect_err(|error| tracing::info!("cannot create a temporary package cache: {error}"))
             .ok()
     })
 }

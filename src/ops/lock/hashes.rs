@@ -143,7 +143,10 @@ impl Hasher<'_> {
         };
         let verdict = registry.verdict()?;
         fetcher.require_verdict(&meta.id, &verdict)?;
-        log::info!("{} is not downloaded, because its registry vouches for its hashes", meta.id);
+        tracing::info!(
+            "{} is not downloaded, because its registry vouches for its hashes",
+            meta.id
+        );
         Ok(Some(HashedPackage {
             verdict,
             size: meta.size,

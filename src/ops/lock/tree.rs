@@ -30,6 +30,7 @@ use crate::ops::roots::account::{RootAccount, Terms, select_all, warn_of_lost_pl
 use crate::ops::roots::lock_file::{Settled, settle};
 use crate::ops::roots::lock_hashes::hashes_after_install;
 use crate::ops::roots::requirements::{configuration_requirements, requirements_of_calls};
+use crate::ops::spans::package_span;
 use crate::ops::{
     Action, Effect, Fetcher, Kinds, LockedVersions, MissingPlatformPolicy, ModuleName, OpError,
     PackageFailure, PackageOutcome, Reporter, SourcedRoot, Summary, TreeSummary,
@@ -109,7 +110,7 @@ pub async fn lock_tree(fetcher: &Fetcher<'_>, request: &LockTreeRequest<'_>) -> 
     };
     let prepare = |((_, id), accounts)| work.prepare(id, accounts);
     let hash = |wanted, slot| work.hash(wanted, slot);
-    heaviest_first(needs, request.jobs, prepare, hash).await;
+    heaviest_first(needs, request.jobs, |((_, id), _)| package_span(id), prepare, hash).await;
     for account in &readable {
         close(account, request.effect).await;
     }
@@ -154,7 +155,7 @@ async fn remove_leftovers(dir: PathBuf) {
     if let Err(error) =
         on_blocking_pool(move || disk::remove_stale_temps(&RootedPath::new(dir))).await
     {
-        log::info!("{error}: {}", error.source);
+        tracing::info!("{error}: {}", error.source);
     }
 }
 
@@ -210,7 +211,7 @@ async fn earlier_platforms(
     let addr = addr.clone();
     let look = move || cache.locked_platforms(&addr, &earlier.version, &earlier.hashes);
     on_blocking_pool(look).await.unwrap_or_else(|error| {
-        log::info!("cannot find the locked platforms: {error}");
+        tracing::info!("cannot find the locked platforms: {error}");
         BTreeSet::new()
     })
 }

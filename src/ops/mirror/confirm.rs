@@ -57,7 +57,7 @@ impl Run<'_> {
             Ok(meta) => meta,
             // A mirror also keeps what its registry has withdrawn, and can be checked without a network.
             Err(error) => {
-                log::info!("cannot compare the record of {id} with its registry: {error}");
+                tracing::info!("cannot compare the record of {id} with its registry: {error}");
                 self.note_silence(id, &error);
                 return Ok(true);
             }
@@ -93,7 +93,7 @@ impl Run<'_> {
         let Some(id) = kept.iter().rfind(|id| id.addr == *addr && !is_known) else { return };
         match self.source.package_meta(id).await {
             Ok(meta) => self.learn(&meta),
-            Err(error) => log::info!("cannot find out who signs `{addr}`: {error}"),
+            Err(error) => tracing::info!("cannot find out who signs `{addr}`: {error}"),
         }
     }
 
@@ -124,7 +124,7 @@ impl Run<'_> {
             self.ask_for_signer(addr, kept).await;
             match self.doubted_of(addr).await {
                 Ok(found) => self.doubted().extend(found),
-                Err(error) => log::info!("{error}"),
+                Err(error) => tracing::info!("{error}"),
             }
         }
         self.doubted().clone()

@@ -32,7 +32,7 @@ pub async fn pause_of_mirror(store: &MirrorStore, reporter: &dyn Reporter) -> Op
         move || asked.try_pause()
     };
     let pause = wait_for(ask, &store.root().display(), reporter).await;
-    pause.inspect_err(|error| log::info!("{}", with_causes(error))).ok()
+    pause.inspect_err(|error| tracing::info!("{}", with_causes(error))).ok()
 }
 
 /// Waits until no other process holds the lock file `path` of the mirror in `root`.

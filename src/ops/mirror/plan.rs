@@ -6,10 +6,12 @@ use std::sync::Arc;
 
 use futures_util::StreamExt;
 use futures_util::stream;
+use tracing::Instrument;
 
 use crate::address::{Platform, ProviderAddr};
 use crate::document::{AvailableVersions, OfferedVersion, PackageId, WantedVersions};
 use crate::ops::packages::selection::Candidates;
+use crate::ops::spans::provider_span;
 use crate::ops::versions::tell_oddities;
 use crate::ops::{Choice, OpError, Reporter, Wish};
 use crate::source::Source;
@@ -59,7 +61,9 @@ pub(in crate::ops) async fn wanted(
     }
     let parts = stream::iter(by_addr)
         .map(|(addr, wishes)| async move {
-            wanted_of_provider(source, addr, &wishes, platforms, prereleases, reporter).await
+            wanted_of_provider(source, addr, &wishes, platforms, prereleases, reporter)
+                .instrument(provider_span(addr))
+                .await
         })
         .buffered(jobs)
         .collect::<Vec<_>>()

@@ -7,6 +7,7 @@ use std::time::SystemTime;
 use futures_util::StreamExt;
 use futures_util::stream;
 use tokio::sync::{Semaphore, SemaphorePermit};
+use tracing::Instrument;
 
 use crate::address::{ProviderAddr, Tool};
 use crate::disk::{self, DiskError, TempFile};
@@ -23,6 +24,7 @@ use crate::ops::mirror::wishes::MirrorNotes;
 use crate::ops::packages::ahead::Contents;
 use crate::ops::packages::fetch::{Fetched, new_file_alone};
 use crate::ops::packages::pipeline::{Prepared, Slot, heaviest_first};
+use crate::ops::spans::{package_span, provider_span};
 use crate::ops::{
     Action, Choice, Effect, Exceptions, Fetcher, MissingPlatformPolicy, NewKeys, OpError,
     PackageFailure, PackageOutcome, PlatformChoice, Reporter, SignerFiles, Stage, Summary, Wish,
@@ -85,14 +87,18 @@ pub async fn plan_mirror(
     summary.sort();
     let open = summary.packages.iter_mut().filter(|it| it.action == Action::WouldFetch);
     let sizes = stream::iter(open.take(MOST_SIZES));
-    sizes.for_each_concurrent(request.jobs, |it| add_size(it, source, fetcher)).await;
+    let sized = sizes.for_each_concurrent(request.jobs, |package| {
+        let span = package_span(&package.id);
+        add_size(package, source, fetcher).instrument(span)
+    });
+    sized.await;
     summary
 }
 
 async fn add_size(package: &mut PackageOutcome, source: &dyn Source, fetcher: &Fetcher<'_>) {
     match source.package_meta(&package.id).await {
         Ok(meta) => package.size = fetcher.size(&meta).await,
-        Err(error) => log::info!("cannot find the size of {}: {error}", package.id),
+        Err(error) => tracing::info!("cannot find the size of {}: {error}", package.id),
     }
 }
 
@@ -109,7 +115,7 @@ pub async fn mirror(
     let needed = needed(&wanted, request);
     if let Err(error) = run.note_wanted(&needed).await {
         // The end of the run reports it if there is anything to keep.
-        log::info!("{error}");
+        tracing::info!("{error}");
     }
     wanted.packages.retain(|id| !request.except.has(id));
     let mut providers = wanted.packages.iter().map(|id| id.addr.clone()).collect();
@@ -119,7 +125,8 @@ pub async fn mirror(
     let mut packages = run.keep_present(&mut wanted.packages).await;
     let prepare = |id| run.prepare(id);
     let work = |meta, slot| run.fetch(meta, slot);
-    packages.extend(heaviest_first(wanted.packages, request.jobs, prepare, work).await);
+    packages
+        .extend(heaviest_first(wanted.packages, request.jobs, package_span, prepare, work).await);
     let mut summary = Summary { packages, failures: wanted.failures, ..Summary::default() };
     run.apply_postponed_rules(&mut providers, &mut summary.failures).await;
     run.prove_unrecorded(&providers, &mut summary).await;
@@ -292,7 +299,7 @@ impl Run<'_> {
             };
             let store = self.store.clone();
             let present = move |id: PackageId| {
-                let kept = store.present(&id, &proofs);
+                let kept = package_span(&id).in_scope(|| store.present(&id, &proofs));
                 (id, kept)
             };
             on_blocking_pool(move || ids.into_iter().map(present).collect::<Vec<_>>()).await
@@ -596,7 +603,8 @@ impl Run<'_> {
             }
         }
         self.key_trust.forget_proofs();
-        let complete = async |addr| self.complete_views_of(&addr).await;
+        let complete =
+            async |addr| self.complete_views_of(&addr).instrument(provider_span(&addr)).await;
         let mut completed =
             stream::iter(outdated).map(complete).buffered(self.store.tree().writers());
         while let Some(result) = completed.next().await {

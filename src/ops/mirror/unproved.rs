@@ -12,6 +12,7 @@ use crate::failure::{Classify, ExitCode, with_causes};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::run::{Run, kept_outcome};
 use crate::ops::packages::pipeline::{Prepared, heaviest_first};
+use crate::ops::spans::package_span;
 use crate::ops::{Action, PackageFailure, PackageOutcome, Summary};
 use crate::source::{PackageMeta, SourceError};
 use crate::store::{PresentCheck, StoreError};
@@ -67,7 +68,7 @@ impl Run<'_> {
         for addr in providers {
             match self.unproved_of(addr).await {
                 Ok(found) => unproved.extend(found),
-                Err(error) => log::info!("{error}"),
+                Err(error) => tracing::info!("{error}"),
             }
         }
         for outcome in &summary.packages {
@@ -78,7 +79,8 @@ impl Run<'_> {
         unproved.extend(self.doubt(providers, &kept).await);
         let prepare = |id| self.prepare_unproved(id);
         let work = async |meta, slot| Some(self.fetch(meta, slot).await);
-        let outcomes = heaviest_first(unproved, self.request.jobs, prepare, work).await;
+        let outcomes =
+            heaviest_first(unproved, self.request.jobs, package_span, prepare, work).await;
         let changed = outcomes.into_iter().flatten().filter(|it| it.action != Action::Kept);
         let changed: BTreeMap<_, _> = changed.map(|it| (it.id.clone(), it)).collect();
         summary.packages.retain(|it| !changed.contains_key(&it.id));

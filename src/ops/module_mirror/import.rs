@@ -20,6 +20,7 @@ use std::io::Read;
 use std::path::Path;
 use std::sync::Arc;
 
+use tracing::Instrument;
 use url::Url;
 
 use super::disk_evidence::{agreed, check_archive, check_module, check_repository, expect_asked};
@@ -35,6 +36,7 @@ use crate::http::AllowedHosts;
 use crate::http::SpecifiedBy;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::decision::take_postponed;
+use crate::ops::spans::labelled_span;
 use crate::ops::{
     Action, Effect, ModuleInstallError, ModuleOrigins, ModuleOutcome, OpError, Reporter,
 };
@@ -191,20 +193,20 @@ impl Import<'_> {
         for (addr, version, dir) in &inventory.modules {
             let (name, text) = (addr.to_string(), Some(version.to_string()));
             if !is_known(&name, &text) {
-                let done = self.module(addr, version, dir).await;
+                let done = self.module(addr, version, dir).instrument(labelled_span(addr)).await;
                 outcomes.push(outcome(name, text, done));
             }
         }
         for (place, file) in &inventory.archives {
             let name = place.to_string();
             if !is_known(&name, &None) {
-                let done = self.archive(place, file).await;
+                let done = self.archive(place, file).instrument(labelled_span(place)).await;
                 outcomes.push(outcome(name, None, done));
             }
         }
         // A repository gets new commits, so the far side may lack some of it.
         for (place, dir) in &inventory.repositories {
-            let done = self.repository(place, dir).await;
+            let done = self.repository(place, dir).instrument(labelled_span(place)).await;
             outcomes.push(outcome(place.to_string(), None, done));
         }
         outcomes

@@ -425,7 +425,7 @@ fn label(addr: &ModuleAddr, version: &ModuleVersion) -> String {
 /// Leftovers of a killed run are harmless, so a failure to remove them is only logged.
 fn tell(removed: Result<(), DiskError>) {
     if let Err(error) = removed {
-        log::info!("{error}: {}", error.source);
+        tracing::info!("{error}: {}", error.source);
     }
 }
 

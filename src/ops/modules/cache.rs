@@ -101,7 +101,7 @@ impl<'c> CachedModules<'c> {
 /// Packages from a read-only cache are still used.
 #[expect(clippy::needless_pass_by_value, reason = "`unwrap_or_else` passes it by value")]
 fn log_it(error: StoreError) {
-    log::info!("{error}");
+    tracing::info!("{error}");
 }
 
 /// The package that is wanted, if that is known without fetching it. `latest` is what the source
@@ -143,7 +143,7 @@ async fn git_commit(module: &NamedModule, getter: &ModuleGetter) -> Option<Packa
         Err(error) => {
             // The clone that follows reports the problem.
             let source = module.module.redacted();
-            log::info!("cannot find the current commit of `{source}`: {error}");
+            tracing::info!("cannot find the current commit of `{source}`: {error}");
             None
         }
     }

@@ -8,12 +8,14 @@ use std::collections::BTreeMap;
 
 use futures_util::StreamExt;
 use futures_util::stream;
+use tracing::{Instrument, Span};
 
 use crate::config::OpenCall;
 use crate::document::{LockedModule, PackageIdentity};
 use crate::ops::modules::binding::tells_package;
 use crate::ops::modules::origins::ModulePackage;
 use crate::ops::modules::releases::OfflineVersions;
+use crate::ops::spans::module_span;
 use crate::ops::{ModuleInstallError, ModuleOrigins};
 use crate::source::Subdir;
 use crate::version::ModuleVersion;
@@ -79,7 +81,10 @@ pub(in crate::ops) async fn follow(
     jobs: usize,
 ) {
     while let Some(wanted) = follower.advance().await {
-        let resolving = stream::iter(wanted).map(|wanted| origins.resolve(wanted, offline));
+        let resolving = stream::iter(wanted).map(|wanted| {
+            let span = module_span(&wanted.call);
+            origins.resolve(wanted, offline).instrument(span)
+        });
         let resolved: Vec<_> = resolving.buffered(jobs).collect().await;
         let mut packages: BTreeMap<_, Vec<Resolved>> = BTreeMap::new();
         for resolved in resolved {
@@ -91,7 +96,8 @@ pub(in crate::ops) async fn follow(
         let obtaining = stream::iter(packages.into_values()).map(|mut calls| {
             // What the user names may be fetched with the user's logins.
             calls.sort_by_key(|it| !it.wanted.call.is_named);
-            follower.obtain(calls)
+            let span = calls.first().map_or_else(Span::none, |it| module_span(&it.wanted.call));
+            follower.obtain(calls).instrument(span)
         });
         let obtained: Vec<_> = obtaining.buffer_unordered(jobs).collect().await;
         for (wanted, result) in obtained.into_iter().flatten() {
@@ -128,7 +134,7 @@ pub(in crate::ops) async fn get_each<T>(
         let module = if lacks_package {
             Err(ModuleInstallError::SamePackage(key.clone()))
         } else {
-            get(&resolved).await
+            get(&resolved).instrument(module_span(&resolved.wanted.call)).await
         };
         (resolved.wanted, module)
     });

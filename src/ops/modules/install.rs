@@ -8,6 +8,7 @@ use futures_util::StreamExt;
 use futures_util::stream;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use tracing::Instrument;
 
 use crate::address::{CallKey, ModuleSource};
 use crate::config::{ModuleWalk, OpenCall, RootModule};
@@ -17,6 +18,7 @@ use crate::ops::modules::follow::{Follower, Resolved, Wanted, follow, get_each};
 use crate::ops::modules::mismatch::check_installed_files;
 use crate::ops::modules::packages::ModulePackages;
 use crate::ops::modules::place::ModulesPlace;
+use crate::ops::spans::module_span;
 use crate::ops::{
     Action, Fetcher, LockMode, ModuleInstallError, ModuleOrigins, ModuleOutcome, OpError, Reporter,
 };
@@ -132,7 +134,9 @@ impl Follower for Site<'_, '_> {
                 self.manifest.forget(&call.key);
             }
         }
-        let checks = accepted.into_iter().map(async |call| (self.check(&call).await, call));
+        let checks = accepted
+            .into_iter()
+            .map(async |call| (self.check(&call).instrument(module_span(&call)).await, call));
         let checked: Vec<_> = stream::iter(checks).buffered(self.installer.jobs).collect().await;
         let mut wanted = Vec::new();
         for (installed, call) in checked {

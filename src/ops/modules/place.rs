@@ -64,7 +64,7 @@ impl ModulesPlace {
         let tell = || reporter.note("waiting for another process that is installing modules here");
         // Writes are atomic even without the lock.
         let locked = disk::when_free(look, tell).await;
-        let log = |error: &DiskError| log::info!("{error}: {}", error.source);
+        let log = |error: &DiskError| tracing::info!("{error}: {}", error.source);
         locked.inspect_err(log).ok()
     }
 
@@ -72,7 +72,7 @@ impl ModulesPlace {
         if self.dir.unchecked().is_dir()
             && let Err(error) = disk::remove_stale_temps(&self.dir)
         {
-            log::info!("{error}: {}", error.source);
+            tracing::info!("{error}: {}", error.source);
         }
     }
 

@@ -57,7 +57,7 @@ pub(in crate::ops) async fn copy(
             disk::copy_tree_hashed(&from, &content)?;
             Placement::Copy
         };
-        log::debug!("placed `{}` by {way}", target.display());
+        tracing::debug!("placed `{}` by {way}", target.display());
         // Not synced here: the module manifest is written to the same directory later, which syncs
         // both.
         disk::move_dir(&content, &target)

@@ -53,7 +53,7 @@ impl OfflineVersions<'_> {
             }
         };
         versions.unwrap_or_else(|error| {
-            log::warn!("{error}");
+            tracing::warn!("{error}");
             Vec::new()
         })
     }
@@ -73,6 +73,6 @@ pub(in crate::ops) async fn note_release(
     let (releases, addr, version) = (releases.clone(), addr.clone(), version.clone());
     let noted = on_blocking_pool(move || releases.note(&addr, tool, &version, &release)).await;
     if let Err(error) = noted {
-        log::info!("{error}");
+        tracing::info!("{error}");
     }
 }

@@ -2,12 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
+use tracing::Instrument;
+
 use crate::address::{PackageDir, RegistryModule};
 use crate::config::OpenCall;
 use crate::disk::{self, DiskError, RootedPath, TempDir};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::modules::follow::Wanted;
 use crate::ops::modules::packages::ModulePackages;
+use crate::ops::spans::labelled_span;
 use crate::ops::{
     Action, Fetcher, ModuleInstallError, ModuleOrigins, ModuleOutcome, OpError, Summary,
 };
@@ -38,7 +41,8 @@ pub async fn install_module(
         return Err(OpError::DirectoryInUse { dir });
     }
     let source = request.module.to_string();
-    let installed = install(origins, fetcher, request).await;
+    let installed =
+        install(origins, fetcher, request).instrument(labelled_span(&request.module.addr)).await;
     if let Err(ModuleInstallError::Fetch(ModuleFetchError::Disk(error))) = &installed
         && is_about_other_entries(error)
     {
@@ -91,7 +95,7 @@ fn remove_leftovers(staged: &Path) {
     if let Some(Err(error)) =
         staged.parent().map(|dir| disk::remove_stale_temps(&RootedPath::new(dir)))
     {
-        log::info!("{error}: {}", error.source);
+        tracing::info!("{error}: {}", error.source);
     }
 }
 

@@ -6,11 +6,14 @@
 
 use std::cmp::Ordering;
 
+use tracing::Span;
+
 use crate::address::{ModuleAddr, ModuleSource};
 use crate::document::ModuleLock;
 use crate::ops::modules::releases::OfflineVersions;
 use crate::ops::outdated::providers::accepted;
 use crate::ops::roots::requirements::CalledModule;
+use crate::ops::spans::labelled_span;
 use crate::ops::{HeldBack, ModuleInstallError, ModuleOrigins, OpError};
 use crate::source::ModuleFetchError;
 use crate::version::{Latest, ModuleConstraints, ModuleVersion, Prereleases};
@@ -151,6 +154,10 @@ impl<'s> ModuleQuestion<'s> {
         self.askers.push(asker);
     }
 
+    pub(in crate::ops) fn span(&self) -> Span {
+        labelled_span(&self.addr)
+    }
+
     pub(in crate::ops) async fn ask(self) -> Result<Vec<OutdatedModule>, OpError> {
         if self.origins.registry.is_none() {
             return Err(self.failed(ModuleFetchError::Offline.into()));
@@ -159,7 +166,7 @@ impl<'s> ModuleQuestion<'s> {
         let offered = offered.map_err(|source| self.failed(source))?;
         for current in self.askers.iter().filter_map(Asker::current) {
             if let Err(denied) = self.origins.policy.rules.check_module(&self.addr, current) {
-                log::warn!("{denied}");
+                tracing::warn!("{denied}");
             }
         }
         let mut rows = Vec::new();

@@ -8,6 +8,7 @@ use futures_util::FutureExt;
 use futures_util::StreamExt;
 use futures_util::stream;
 use jiff::Timestamp;
+use tracing::Instrument;
 
 use crate::address::{ModuleAddr, ProviderAddr, Tool};
 use crate::document::AvailableVersions;
@@ -17,6 +18,7 @@ use crate::ops::outdated::modules::{Asker, ModuleQuestion};
 use crate::ops::packages::selection::{Candidates, Chosen};
 use crate::ops::roots::lock_file::{adopted, read_locks};
 use crate::ops::roots::requirements::requirements_and_calls;
+use crate::ops::spans::provider_span;
 use crate::ops::versions::tell_oddities;
 use crate::ops::{OpError, OutdatedModule, Reporter, SourcedRoot};
 use crate::source::Source;
@@ -72,7 +74,7 @@ impl HeldBack {
 /// The chosen version. Warns if the rules allow none.
 pub(in crate::ops) fn accepted<V>(chosen: Chosen<V>) -> Option<V> {
     let versions = chosen.accepted().unwrap_or_else(|refused| {
-        log::warn!("{refused}");
+        tracing::warn!("{refused}");
         Vec::new()
     });
     versions.into_iter().next()
@@ -180,11 +182,13 @@ pub async fn outdated(
     let Questions { providers, modules, not_installed } = questions;
     report.not_installed = not_installed;
     let providers = providers.into_values().map(|question| {
-        let answer = ask(question, reporter);
+        let span = provider_span(&question.addr);
+        let answer = ask(question, reporter).instrument(span);
         answer.map(|rows| rows.map(Answer::Provider)).left_future()
     });
     let modules = modules.into_values().map(|question| {
-        let answer = question.ask();
+        let span = question.span();
+        let answer = question.ask().instrument(span);
         answer.map(|rows| rows.map(Answer::Module)).right_future()
     });
     let answers = stream::iter(providers.chain(modules)).buffered(jobs).collect::<Vec<_>>().await;

@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
+use tracing::Instrument;
 
 use crate::disk::{RootedPath, TempDir};
 use crate::http::Origin;
@@ -67,13 +68,14 @@ impl Ahead {
         let (arrival, has_begun) = (Arrival::default(), Arc::new(AtomicBool::new(false)));
         let (begun, path, ty) = (Arc::clone(&has_begun), self.path.clone(), self.ty.clone());
         let (contents, ends) = (self.contents, arrival.clone());
-        let task = tokio::spawn(async move {
+        let task = async move {
             let _permit = READERS.try_acquire().ok()?;
             let end = origin.end(END).await?;
             begun.store(true, Ordering::Relaxed);
             let archive = ArrivingArchive { path, total: origin.total(), end, arrival: ends };
             on_blocking_pool(move || read(archive, &ty, contents)).await
-        });
+        };
+        let task = tokio::spawn(task.in_current_span());
         *reading = Some(Reading { arrival, has_begun, task });
     }
 
@@ -101,5 +103,5 @@ fn read(archive: ArrivingArchive, ty: &str, contents: Contents) -> Option<Arrive
         Contents::Hashes => None,
     };
     let read = archive.read(ty, dir);
-    read.inspect_err(|error| log::info!("`{}` is read again: {error}", path.display())).ok()
+    read.inspect_err(|error| tracing::info!("`{}` is read again: {error}", path.display())).ok()
 }

@@ -35,7 +35,7 @@ pub(in crate::ops) fn usable<T>(
     match result {
         Ok(value) => Ok(Some(value)),
         Err(StoreError::Disk(error)) if error.is_forbidden() => {
-            log::info!("going on without the package cache: {}", with_causes(&error));
+            tracing::info!("going on without the package cache: {}", with_causes(&error));
             Ok(None)
         }
         Err(error) if error.is_about_disk() => {

@@ -168,7 +168,7 @@ impl Fetcher<'_> {
         };
         let http = self.http.specified_by(SpecifiedBy::Others);
         http.announced_size(url, MAX_REDIRECTS).await.unwrap_or_else(|error| {
-            log::info!("cannot find the size of {}: {}", meta.id, with_causes(&error));
+            tracing::info!("cannot find the size of {}: {}", meta.id, with_causes(&error));
             None
         })
     }
@@ -246,7 +246,7 @@ impl Fetcher<'_> {
             copied => usable(copied.map_err(StoreError::from), self.reporter)?,
         };
         Ok(copied.flatten().map(|archive| {
-            log::info!("copied {} from the package cache", meta.id);
+            tracing::info!("copied {} from the package cache", meta.id);
             (archive, file)
         }))
     }

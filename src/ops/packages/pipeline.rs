@@ -7,11 +7,12 @@
 
 use std::sync::Arc;
 
-use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt, StreamExt};
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tracing::{Instrument, Span};
 
 /// How many items are prepared before a worker is free for them.
 const AHEAD: usize = 64;
@@ -51,10 +52,11 @@ impl Slot {
 }
 
 /// Prepares all `items` and works on the results, with up to `jobs` tasks of each kind at once. The
-/// outcomes are in no particular order.
+/// outcomes are in no particular order. Both steps of an item run in its `span`.
 pub(in crate::ops) async fn heaviest_first<I, W, O, P, F>(
     items: impl IntoIterator<Item = I>,
     jobs: usize,
+    span: impl Fn(&I) -> Span,
     prepare: impl Fn(I) -> P,
     work: impl Fn(W, Slot) -> F,
 ) -> Vec<O>
@@ -71,15 +73,17 @@ where
     loop {
         while preparing.len() < jobs && preparing.len() + ready.len() < AHEAD {
             let Some(item) = items.next() else { break };
-            preparing.push(prepare(item));
+            let span = span(&item);
+            preparing
+                .push(prepare(item).instrument(span.clone()).map(move |prepared| (prepared, span)));
         }
         if preparing.is_empty() && ready.is_empty() && working.is_empty() {
             return outcomes;
         }
         tokio::select! {
-            Some(prepared) = preparing.next() => match prepared {
+            Some((prepared, span)) = preparing.next() => match prepared {
                 Prepared::Done(outcome) => outcomes.push(outcome),
-                Prepared::Work { work, weight } => ready.push(work, weight),
+                Prepared::Work { work, weight } => ready.push((work, span), weight),
             },
             Some(outcome) = working.next() => outcomes.push(outcome),
             permit = Arc::clone(&slots).acquire_owned(), if !ready.is_empty() => {
@@ -87,8 +91,8 @@ where
                     all: Arc::clone(&slots),
                     permit: Mutex::new(permit.ok()),
                 };
-                if let Some(heaviest) = ready.take_heaviest() {
-                    working.push(work(heaviest, slot));
+                if let Some((heaviest, span)) = ready.take_heaviest() {
+                    working.push(work(heaviest, slot).instrument(span));
                 }
             }
         }
@@ -164,7 +168,7 @@ mod tests {
             drop(slot);
             item
         };
-        let mut outcomes = heaviest_first(0..200, 4, prepare, work).await;
+        let mut outcomes = heaviest_first(0..200, 4, |_| Span::none(), prepare, work).await;
         outcomes.sort_unstable();
         assert_eq!(outcomes, (0..200).collect::<Vec<_>>());
         assert_eq!(most.get(), 4);
@@ -188,7 +192,7 @@ mod tests {
             }
             item
         };
-        let outcomes: Vec<u64> = heaviest_first([2, 1], 1, prepare, work).await;
+        let outcomes: Vec<u64> = heaviest_first([2, 1], 1, |_| Span::none(), prepare, work).await;
         assert_eq!(outcomes, [1, 2]);
     }
 }

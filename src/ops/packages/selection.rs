@@ -98,7 +98,7 @@ impl<V> Chosen<V> {
             return refused.map_or(Ok(self.versions), |refused| Err(Box::new(refused)));
         }
         for newest in [denied.first(), held.first()].into_iter().flatten() {
-            log::warn!("{newest}");
+            tracing::warn!("{newest}");
         }
         Ok(self.versions)
     }

@@ -255,7 +255,7 @@ impl<'r> RootAccount<'r> {
     fn locked_meanwhile(&self) -> BTreeMap<ProviderAddr, Arc<ProviderLock>> {
         let now =
             read_locks_with(&self.root.module, OddConstraints::Accept).unwrap_or_else(|error| {
-                log::info!("cannot read the lock file again: {error}");
+                tracing::info!("cannot read the lock file again: {error}");
                 Locks::default()
             });
         let mut now = now.providers;

@@ -51,7 +51,7 @@ fn read(
         locks.other_blocks = OtherBlocks::default();
     }
     if locks.other_blocks != OtherBlocks::default() {
-        log::info!("{}: skipped unknown blocks", path.display());
+        tracing::info!("{}: skipped unknown blocks", path.display());
     }
     Ok(locks)
 }

@@ -6,10 +6,12 @@ use std::sync::Arc;
 
 use futures_util::StreamExt;
 use futures_util::stream;
+use tracing::Instrument;
 
 use crate::address::{ProviderAddr, Tool};
 use crate::document::ReleaseRules;
 use crate::ops::packages::selection::Candidates;
+use crate::ops::spans::provider_span;
 use crate::ops::versions::tell_oddities;
 use crate::ops::{OpError, Reporter, SourcedRoot};
 use crate::source::SourceError;
@@ -79,7 +81,7 @@ pub(in crate::ops) async fn select_versions<'r>(
         }
     }
     let answers = stream::iter(open)
-        .map(|((_, addr), askers)| ask(addr, askers, reporter))
+        .map(|((_, addr), askers)| ask(addr, askers, reporter).instrument(provider_span(addr)))
         .buffered(jobs)
         .collect::<Vec<_>>()
         .await;

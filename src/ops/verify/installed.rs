@@ -25,6 +25,7 @@ use crate::ops::packages::ahead::Contents;
 use crate::ops::packages::obtain::Obtainer;
 use crate::ops::packages::pipeline::{Prepared, Slot, heaviest_first};
 use crate::ops::results::verification::{Known, LookedAt};
+use crate::ops::spans::package_span;
 use crate::ops::verify::lock_file::{LockUnderTest, comparable, listed};
 use crate::ops::verify::modules::verify_modules;
 use crate::ops::verify::published_hashes::hash_package;
@@ -86,7 +87,14 @@ pub async fn verify_installed(
     let compare = async |(check, h1): (Check, PackageHash), slot| {
         compare_by_archive(fetcher, request, &check, &h1, &slot).await
     };
-    let compared = heaviest_first(unmatched, request.jobs, prepare, compare).await;
+    let compared = heaviest_first(
+        unmatched,
+        request.jobs,
+        |(check, _)| package_span(&check.id),
+        prepare,
+        compare,
+    )
+    .await;
     findings.extend(compared.into_iter().flatten());
     let mut verification = Verification::of_roots(looked_at, findings, failures);
     verification.summary.modules = modules;
@@ -128,7 +136,7 @@ impl Needed {
                     .collect(),
             },
             Err(error) => {
-                log::info!("cannot find the required providers: {}", with_causes(&error));
+                tracing::info!("cannot find the required providers: {}", with_causes(&error));
                 Self { providers: BTreeSet::new(), is_open: true }
             }
         }

@@ -9,6 +9,7 @@ use std::path::PathBuf;
 
 use futures_util::StreamExt;
 use futures_util::stream;
+use tracing::Instrument;
 
 use crate::address::ProviderAddr;
 use crate::document::PackageId;
@@ -20,6 +21,7 @@ use crate::ops::packages::obtain::Obtainer;
 use crate::ops::packages::pipeline::{Prepared, heaviest_first};
 use crate::ops::results::verification::Known;
 use crate::ops::roots::requirements::own_hosts;
+use crate::ops::spans::{package_span, release_span};
 use crate::ops::verify::lock_file::LockUnderTest;
 use crate::ops::verify::locks_read::{LocksOf, ReadLocks};
 use crate::ops::verify::mirror::lock_files::{Account, kind_of};
@@ -72,8 +74,16 @@ async fn verify_providers(hasher: Hasher<'_>, request: &VerifyLocksRequest) -> A
     };
     let releases = releases(hasher.obtainer, &read, request, &mut account).await;
     let prepare = async |work| Prepared::Work { work, weight: 0 };
-    let verify = async |release: LockedRelease<'_>, slot| release.verify(hasher, &slot).await;
-    for result in heaviest_first(releases.into_values(), request.jobs, prepare, verify).await {
+    let verify =
+        async |(_, release): (_, LockedRelease<'_>), slot| release.verify(hasher, &slot).await;
+    let results = heaviest_first(
+        releases,
+        request.jobs,
+        |((addr, version), _)| release_span(addr, version),
+        prepare,
+        verify,
+    );
+    for result in results.await {
         match result {
             Ok(findings) => account.findings.extend(findings),
             Err(failures) => account.failures.extend(failures),
@@ -95,7 +105,9 @@ async fn releases<'l>(
     let wanted = read.wanted(&request.platforms);
     fetcher.reporter.planned(wanted.len());
     let responses = stream::iter(wanted)
-        .map(|(id, locks)| async move { (ask(source, &id).await, id, locks) })
+        .map(|(id, locks)| async move {
+            (ask(source, &id).instrument(package_span(&id)).await, id, locks)
+        })
         .buffered(request.jobs)
         .collect::<Vec<_>>()
         .await;
@@ -125,7 +137,7 @@ fn note_registries(lock: &LockUnderTest, rules: &AccessRules) {
     }
     match own_hosts(root) {
         Ok(hosts) => hosts.iter().for_each(|host| rules.note_own(&host.url("/"))),
-        Err(error) => log::info!("cannot find your own registries: {}", with_causes(&error)),
+        Err(error) => tracing::info!("cannot find your own registries: {}", with_causes(&error)),
     }
 }
 

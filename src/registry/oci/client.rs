@@ -179,7 +179,10 @@ impl OciRegistry {
         }
         let manifest = OciManifest::parse(&answer.body);
         if let Err(error) = &manifest {
-            log::info!("`{}` is not a valid manifest: {error}", RedactedUrl::of(&answer.final_url));
+            tracing::info!(
+                "`{}` is not a valid manifest: {error}",
+                RedactedUrl::of(&answer.final_url)
+            );
         }
         let (digest, size) = (Sha256Digest::of(&answer.body), answer.body.len() as u64);
         let is_broken = manifest.is_err();

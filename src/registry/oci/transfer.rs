@@ -117,7 +117,7 @@ impl OciRegistry {
             let content = Content::Bytes(bytes.clone());
             match self.finish(repository, upload, digest, content).await {
                 Err(error) if failures < MOST_FAILURES => {
-                    log::info!("an upload failed: {error}");
+                    tracing::info!("an upload failed: {error}");
                     failures += 1;
                 }
                 done => return done,
@@ -157,7 +157,7 @@ impl OciRegistry {
                 Ok(Some(next)) => (sent, upload) = (end, next),
                 Err(error) if failures == MOST_FAILURES => return Err(error),
                 Err(error) => {
-                    log::info!("a part of the upload failed: {error}");
+                    tracing::info!("a part of the upload failed: {error}");
                     failures += 1;
                     (sent, upload) = self.resume(repository, upload).await?;
                 }

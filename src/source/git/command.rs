@@ -246,7 +246,7 @@ impl GitProgram {
         let temporary = RootedPath::new(&temporary.map_err(DiskError::on("use", &self.temporary))?);
         CLEANED.call_once(|| {
             if let Err(error) = disk::remove_stale_temps(&temporary) {
-                log::info!("{error}: {}", error.source);
+                tracing::info!("{error}: {}", error.source);
             }
         });
         let dir = TempDir::create_private_in(&temporary)?;
@@ -414,7 +414,7 @@ impl Workspace {
         let sink: Sink<'_> = &mut |_| Ok(());
         let run = self.run(&mut command, Reach::Remote, Input::Nothing, sink);
         if let Err(error) = run.await {
-            log::debug!("{error}");
+            tracing::debug!("{error}");
         }
         let trace = disk::read_capped(file.unchecked(), TRACE_CAP)?;
         Ok(String::from_utf8_lossy(&trace).into_owned())

@@ -90,7 +90,7 @@ fn uses_lfs(dir: &Path) -> bool {
 pub(super) fn warn_of_pointers(source: &GitSource, dir: &Path) {
     if uses_lfs(dir) {
         let url = masked_url(&source.url);
-        log::warn!(
+        tracing::warn!(
             "`{url}` uses git-lfs, but its large files were not downloaded; `mirror` never does that, and other commands need `git lfs install`"
         );
     }

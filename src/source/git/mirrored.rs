@@ -210,7 +210,7 @@ impl GitProgram {
         match opened.await {
             Ok(repository) => Ok(Some(Present { repository, refs: refs.clone() })),
             Err(ModuleFetchError::Git { words, .. }) if requests != Requests::None => {
-                log::info!(
+                tracing::info!(
                     "cloning a repository again, because the mirror's copy is damaged: {words}"
                 );
                 Ok(None)

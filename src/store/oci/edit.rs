@@ -166,7 +166,7 @@ impl OciTree {
         let repository = self.place.repository(section)?;
         if let Some(found) = self.registry.tagged(&repository, tag).await? {
             if found.manifest.is_none() && !found.is_broken {
-                log::info!("`{repository}:{tag}` is not from a mirror, so it stays");
+                tracing::info!("`{repository}:{tag}` is not from a mirror, so it stays");
                 return Ok(());
             }
             let deleted = self.registry.delete_manifest(&repository, found.digest).await;
@@ -297,7 +297,7 @@ impl OciTree {
                 images.find(|image| has_package(image, &entry.hashes)).cloned()
             };
             let Some(image) = image else {
-                log::info!("the registry has no manifest of {id}");
+                tracing::info!("the registry has no manifest of {id}");
                 continue;
             };
             let h1 = entry.hashes.iter().find(|hash| hash.scheme() == HashScheme::H1);

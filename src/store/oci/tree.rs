@@ -90,7 +90,7 @@ impl OciTree {
         temporary: &RootedPath,
     ) -> Result<Self, DiskError> {
         if let Err(error) = disk::remove_stale_temps(temporary) {
-            log::info!("{error}");
+            tracing::info!("{error}");
         }
         let scratch = TempDir::create_private_in(temporary)?;
         let driver = Driver::new().map_err(DiskError::on("open", Path::new(&place.to_string())))?;
@@ -182,7 +182,7 @@ impl OciTree {
     fn has_packages(&self, dir: &Path) -> bool {
         let contents = self.contents(&Section::of(dir), Freshness::Any);
         if let Err(error) = &contents {
-            log::warn!("{}", with_causes(error));
+            tracing::warn!("{}", with_causes(error));
         }
         contents.is_ok_and(|it| !it.is_empty())
     }
@@ -251,7 +251,7 @@ impl OciTree {
         match self.driver.wait(fetched) {
             // An empty file is a damaged one, which is fetched again.
             Err(error) if error.is_absence() => {
-                log::info!("the registry has lost `{}`", self.place(path).display());
+                tracing::info!("the registry has lost `{}`", self.place(path).display());
             }
             fetched => fetched.map_err(fault("read", &self.place(path)))?,
         }

@@ -13,6 +13,7 @@ use futures_util::StreamExt;
 use futures_util::future::join;
 use futures_util::stream;
 use tokio::sync::Semaphore;
+use tracing::Instrument;
 
 use crate::address::ProviderAddr;
 use crate::disk::TreeFile;
@@ -20,6 +21,7 @@ use crate::document::{KnownSigners, PackageId, Verdict, withheld_sentences};
 use crate::hash::HashScheme;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::results::verification::Known;
+use crate::ops::spans::provider_span;
 use crate::ops::verify::mirror::checks::Checks;
 use crate::ops::verify::mirror::facts::{AllFacts, KnownArchives, Question, facts_of};
 use crate::ops::verify::mirror::modules::{VerifiedModules, verify_modules};
@@ -69,7 +71,10 @@ pub async fn verify_mirror(
     let mut unknown = KnownSigners::default();
     let hands = Semaphore::new(request.jobs);
     let mut providers = stream::iter(inventory.providers)
-        .map(|(addr, there)| verify_provider(addr, there, request, &hands))
+        .map(|(addr, there)| {
+            let span = provider_span(&addr);
+            verify_provider(addr, there, request, &hands).instrument(span)
+        })
         .buffered(request.jobs);
     while let Some(provider) = providers.next().await {
         provider.expired.iter().for_each(|text| reporter.warning(text));

@@ -15,6 +15,7 @@ use crate::document::PackageId;
 use crate::failure::{Classify, ExitCode, with_causes};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::ops::blocking::on_blocking_pool;
+use crate::ops::spans::package_span;
 use crate::ops::{OpError, PackageFailure};
 use crate::package::{ArchiveError, DirectoryHashError, PackageContents, h1_of_directory, inspect};
 
@@ -73,7 +74,7 @@ pub(in crate::ops) async fn facts_of(
             let _hand = hands.acquire().await;
             let known = known.clone();
             on_blocking_pool(move || {
-                let answer = known.answer(question, &id);
+                let answer = package_span(&id).in_scope(|| known.answer(question, &id));
                 (id, answer)
             })
             .await

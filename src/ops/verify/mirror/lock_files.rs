@@ -29,6 +29,7 @@ use crate::ops::packages::ahead::Contents;
 use crate::ops::packages::fetch::new_file;
 use crate::ops::packages::pipeline::{Prepared, Slot, heaviest_first};
 use crate::ops::results::verification::Known;
+use crate::ops::spans::package_span;
 use crate::ops::verify::lock_file::{LockUnderTest, comparable, listed};
 use crate::ops::verify::locks_read::{LocksOf, ReadLocks};
 use crate::ops::verify::mirror::locked_modules::missing_modules;
@@ -59,7 +60,7 @@ pub async fn verify_mirrored(
     fetcher.reporter.planned(wanted.len());
     let prepare = |(id, locks)| run.prepare(id, locks);
     let work = |work, slot| run.examine(work, slot);
-    heaviest_first(wanted, request.jobs, prepare, work).await;
+    heaviest_first(wanted, request.jobs, |(id, _)| package_span(id), prepare, work).await;
     let mut account = run.account.into_inner();
     let invented = read.invented_hashes(place).await;
     if let MirrorPlace::Directory(store) = place {

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use futures_util::StreamExt;
 use futures_util::stream;
+use tracing::{Instrument, Span};
 
 use crate::address::{ModuleAddr, PackagePlace};
 use crate::disk;
@@ -12,6 +13,7 @@ use crate::document::{KeptFile, ModuleEvidence, withheld_sentences};
 use crate::failure::with_causes;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::module_mirror::{FarSideState, check_far_side};
+use crate::ops::spans::labelled_span;
 use crate::ops::{Action, Finding, FindingKind, MirrorDepth, ModuleOutcome, OpError, Subject};
 use crate::source::{GitProgram, RepositoryFault, ServedRepository};
 use crate::store::{MirrorStore, ModuleInventory, ModuleMirror, StoreError, download_answer};
@@ -96,9 +98,11 @@ pub(in crate::ops) async fn verify_modules(
     verified.findings.extend(listed(&mirror, &inventory));
     inventory.withheld.iter().for_each(|addr| verified.take_withheld(&mirror, addr));
     verified.take_far_side(far_side);
-    let checks = checks(&inventory);
-    let checked: Vec<_> =
-        stream::iter(checks).map(|check| check.run(&mirror, depth)).buffered(jobs).collect().await;
+    let checks = stream::iter(checks(&inventory)).map(|check| {
+        let span = check.span();
+        check.run(&mirror, depth).instrument(span)
+    });
+    let checked: Vec<_> = checks.buffered(jobs).collect().await;
     for (name, version, result) in checked {
         match result {
             Ok(findings) => {
@@ -132,6 +136,13 @@ fn checks(inventory: &ModuleInventory) -> Vec<Check> {
 }
 
 impl Check {
+    fn span(&self) -> Span {
+        match self {
+            Self::Module(addr, ..) => labelled_span(addr),
+            Self::Archive(path, _) | Self::Repository(path, _) => labelled_span(path),
+        }
+    }
+
     async fn run(self, mirror: &ModuleMirror, depth: MirrorDepth) -> Checked {
         let mirror = mirror.clone();
         match self {

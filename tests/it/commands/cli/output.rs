@@ -1,9 +1,12 @@
 //! The forms of output: JSON, quiet, verbose, coloured.
 
+use std::collections::BTreeSet;
+
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::commands::scene::{LINUX, Scene};
+use crate::commands::install::modules;
+use crate::commands::scene::{LINUX, Scene, module};
 use crate::support::ProviderSpec;
 
 const NET: &str = "registry.example.test/acme/net";
@@ -149,6 +152,30 @@ fn verbose_shows_the_requests() {
     }
     let quiet = scene.mirror([NET]).expect_code(0);
     assert!(!quiet.stderr.contains("/v1/providers/"), "{quiet}");
+}
+
+#[test]
+fn verbose_lines_start_with_their_package() {
+    let scene = modules::scene();
+    scene.cx.write("main.tf", modules::far() + &module([("acme/dns", "")]));
+    let outcome = scene.install(["-v"]).expect_code(0);
+    for (text, label) in [
+        ("/acme/far/any/versions`", "registry.example.test/acme/far/any"),
+        ("/module.zip`", "registry.example.test/acme/far/any"),
+        ("/acme/net/versions`", "acme/net"),
+        ("/acme/dns/versions`", "acme/dns"),
+        ("/acme/net/1.0.0/download/", "acme/net 1.0.0 linux_amd64"),
+        ("/acme/dns/1.0.0/download/", "acme/dns 1.0.0 linux_amd64"),
+        ("-net_1.0.0_linux_amd64.zip`", "acme/net 1.0.0 linux_amd64"),
+        ("-dns_1.0.0_linux_amd64.zip`", "acme/dns 1.0.0 linux_amd64"),
+        // These come from the blocking pool.
+        ("the files of `registry.example.test/acme/net`", "acme/net 1.0.0 linux_amd64"),
+        ("the files of `registry.example.test/acme/dns`", "acme/dns 1.0.0 linux_amd64"),
+    ] {
+        let lines = outcome.stderr.lines().filter(|line| line.contains(text));
+        let labels: BTreeSet<_> = lines.map(|line| line.split(": ").next().unwrap()).collect();
+        assert_eq!(labels, BTreeSet::from([label]), "{text} in\n{outcome}");
+    }
 }
 
 #[test]
