@@ -90,7 +90,7 @@ async fn status(context: &Context<'_>, hosts: &[Hostname]) -> Result<(), Command
     let parts = AuthParts::of(context)?;
     let credentials = parts.credentials();
     let statuses = auth_status(hosts, &credentials, parts.keyring_hosts()?).await;
-    credentials.unread_tokens().for_each(|reason| context.printer.warning(&reason));
+    credentials.unread_tokens().for_each(|reason| tracing::warn!("{reason}"));
     if context.printer.is_json() {
         let rows = statuses.iter().map(CredentialsRow::of_status).collect();
         let report = JsonReport::of_credentials("auth status", rows);

@@ -28,7 +28,7 @@ impl AuthParts {
     pub(super) fn of(context: &Context<'_>) -> Result<Self, CommandError> {
         let config = context.cli_config();
         for warning in &config.warnings {
-            context.printer.warning(&warning.to_string());
+            tracing::warn!("{warning}");
         }
         let http = context.http()?;
         let discovery = context.discovery(context.tool, &http, &config, Credentials::default());

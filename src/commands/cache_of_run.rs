@@ -7,7 +7,6 @@ use crate::commands::GlobalArgs;
 use crate::config::{Checkout, Environment, default_cache_dir, environment};
 use crate::ops::trim_cache;
 use crate::store::PackageCache;
-use crate::ui::Printer;
 
 #[derive(Clone)]
 pub(super) struct CacheOfRun {
@@ -59,7 +58,7 @@ impl CacheOfRun {
 
     /// Opens the cache, creating it if needed. Returns `None` if that fails, with a warning if the user
     /// named the directory. Containers often have no writable home directory.
-    pub(super) fn to_fill(&self, printer: &Printer) -> Option<PackageCache> {
+    pub(super) fn to_fill(&self) -> Option<PackageCache> {
         let opened = self.filled.get_or_init(|| {
             let opened = PackageCache::open(self.dir()?);
             opened
@@ -68,7 +67,7 @@ impl CacheOfRun {
                     let cause = std::error::Error::source(error);
                     let cause = cause.map(|cause| format!(": {cause}")).unwrap_or_default();
                     let text = format!("not using the package cache: {error}{cause}");
-                    if self.is_named { printer.warning(&text) } else { tracing::info!("{text}") }
+                    if self.is_named { tracing::warn!("{text}") } else { tracing::info!("{text}") }
                 })
                 .ok()
         });

@@ -253,7 +253,7 @@ impl<'e> Context<'e> {
 
     pub(super) fn warn_of_assumption(&self, host: &Hostname) {
         if let Some(text) = self.choice().assumption(host) {
-            self.printer.warning(&text);
+            tracing::warn!("{text}");
         }
     }
 
@@ -268,7 +268,7 @@ impl<'e> Context<'e> {
 
     /// The package cache, created if needed; `None` if that fails.
     pub(super) fn cache_to_fill(&self) -> Option<PackageCache> {
-        let cache = self.cache.to_fill(&self.printer)?;
+        let cache = self.cache.to_fill()?;
         Some(cache.judged_by(self.revocations.clone(), self.enforcement()))
     }
 
@@ -330,9 +330,9 @@ impl<'e> Context<'e> {
             let url = ProxyUrl::parse(variable(name)?);
             if url.is_none() {
                 // The value may contain a password.
-                self.printer.warning(&format!(
+                tracing::warn!(
                     "ignoring `{name}`, which is not a URL such as `http://proxy.example.com:3128`"
-                ));
+                );
             }
             url
         };
@@ -378,7 +378,7 @@ impl<'e> Context<'e> {
         if let Err(error) = self.signers.remember(&file, revoked).await {
             let text = format!("cannot remember signing keys: {error}");
             if has_revoked {
-                self.printer.warning(&text);
+                tracing::warn!("{text}");
             } else {
                 // The home directory is often read-only in containers.
                 tracing::info!("{text}");
@@ -512,11 +512,11 @@ impl<'e> Context<'e> {
             self.drop_hosts_of_checkout(&mut config);
         }
         for warning in &config.warnings {
-            self.printer.warning(&warning.to_string());
+            tracing::warn!("{warning}");
         }
         let needed = |it: &&NotHonoured| self.is_online() && from.needs(it.setting);
         for setting in config.not_honoured.iter().filter(needed) {
-            self.printer.warning(&format!("{setting} is not supported yet"));
+            tracing::warn!("{setting} is not supported yet");
         }
         let credentials = CredentialsPlaces::of(self).credentials(self.environment, &config);
         let with_token = credentials.hosts().filter(|host| credentials.configured(host).is_some());
@@ -553,10 +553,10 @@ impl<'e> Context<'e> {
         config.hosts.retain(|host, block| {
             let is_in_checkout = self.checkout.contains(&self.started_in.join(&block.place.file));
             if is_in_checkout {
-                self.printer.warning(&format!(
+                tracing::warn!(
                     "ignoring the `host` block for `{host}` ({}), because a pull request could change it; move the file out of the checkout",
                     block.place
-                ));
+                );
             }
             !is_in_checkout
         });
@@ -596,7 +596,7 @@ impl Context<'_> {
     /// The logins in `.netrc`.
     fn logins(&self) -> Vec<Login> {
         let entries = read_netrc(self.environment).unwrap_or_else(|error| {
-            self.printer.warning(&format!("not using passwords: {error}"));
+            tracing::warn!("not using passwords: {error}");
             Vec::new()
         });
         entries.into_iter().map(login).collect()

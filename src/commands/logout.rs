@@ -9,7 +9,7 @@ use crate::commands::error::CommandError;
 use crate::commands::login::parse_host;
 use crate::failure::ExitCode;
 use crate::ops::log_out;
-use crate::ui::{CredentialsRow, JsonReport, TerminalDialog, logout_lines};
+use crate::ui::{CredentialsRow, JsonReport, logout_lines};
 
 #[derive(Debug, Args)]
 pub struct LogoutArgs {
@@ -24,12 +24,11 @@ impl LogoutArgs {
         context: &Context<'_>,
     ) -> Result<Option<ExitCode>, CommandError> {
         let parts = AuthParts::of(context)?;
-        let dialog = TerminalDialog::new(context.printer.clone());
         let login = parts.login_parts(context);
         let reread = || {
             CredentialsPlaces::of(context).credentials(context.environment, &context.cli_config())
         };
-        let outcome = log_out(&self.host, &login, parts.helper(), &dialog, reread).await?;
+        let outcome = log_out(&self.host, &login, parts.helper(), reread).await?;
         if context.printer.is_json() {
             let rows = vec![CredentialsRow::of_logout(&outcome)];
             let report = JsonReport::of_credentials("logout", rows);

@@ -36,7 +36,7 @@ use crate::ops::{
 };
 use crate::source::LayoutUse;
 use crate::store::{MirrorStore, PresentCheck, read_document};
-use crate::ui::{ProgressReporter, plan_lines};
+use crate::ui::plan_lines;
 use crate::version::{Latest, Prereleases};
 
 #[derive(Debug, Default, Args)]
@@ -274,7 +274,6 @@ impl MirrorArgs {
         &self,
         context: &Context<'_>,
         store: &MirrorStore,
-        reporter: &ProgressReporter,
     ) -> Result<Vec<Wish>, CommandError> {
         if self.names_nothing() && context.project.file().is_none() {
             return Ok(Vec::new());
@@ -287,9 +286,9 @@ impl MirrorArgs {
                 let mut failures = Vec::new();
                 let mut asked = Asked { roots: vec![root.clone()], ..Asked::default() };
                 let request = self.modules_request(&context, &mut asked);
-                wishes.extend(match wishes_in_mirror(store, &request, reporter).await {
+                wishes.extend(match wishes_in_mirror(store, &request).await {
                     Some(wishes) => wishes,
-                    None => wishes_of_root(&root, self.options(), reporter, &mut failures)?,
+                    None => wishes_of_root(&root, self.options(), &mut failures)?,
                 });
                 let lock = root.dir.join(LOCK_FILE_NAME);
                 if lock.exists() {
@@ -301,7 +300,7 @@ impl MirrorArgs {
                     return Err(failure.into());
                 }
             }
-            let asked = self.asked(&context, &share, reporter)?;
+            let asked = self.asked(&context, &share)?;
             if let Some(failure) = asked.failures.into_iter().next() {
                 return Err(failure.into());
             }
@@ -310,7 +309,7 @@ impl MirrorArgs {
                 // The mirror need not have all that the project file names.
                 let mut asked = Asked { modules: vec![module], ..Asked::default() };
                 let request = self.modules_request(&context, &mut asked);
-                let found = wishes_in_mirror(store, &request, reporter).await;
+                let found = wishes_in_mirror(store, &request).await;
                 wishes.extend(found.into_iter().flatten());
             }
         }
@@ -379,7 +378,7 @@ impl MirrorArgs {
         store: MirrorStore,
     ) -> Result<Summary, CommandError> {
         let reporter = context.reporter();
-        let mut asked = self.asked(context, share, &reporter)?;
+        let mut asked = self.asked(context, share)?;
         let signatures = if self.require_signature {
             SignaturePolicy::Required
         } else {
@@ -411,8 +410,7 @@ impl MirrorArgs {
         network.modules.note_own_hosts(hosts.chain(defaults.iter().flatten()));
         let request = self.modules_request(context, &mut asked);
         let modules = mirror_modules(&network.modules, &store, &reporter, &request).await;
-        let (of_modules, mut outcomes, mut failures) =
-            wishes_of_modules(modules, &request, &reporter);
+        let (of_modules, mut outcomes, mut failures) = wishes_of_modules(modules, &request);
         asked.wishes.extend(of_modules);
         let whole = self.whole_mirror(context)?;
         if let Some(from) =
@@ -575,12 +573,7 @@ impl MirrorArgs {
 
     /// Sorts the arguments into providers, modules and root modules. `--from` supports only
     /// providers.
-    fn asked(
-        &self,
-        context: &Context<'_>,
-        share: &Share<'_>,
-        reporter: &ProgressReporter,
-    ) -> Result<Asked, CommandError> {
+    fn asked(&self, context: &Context<'_>, share: &Share<'_>) -> Result<Asked, CommandError> {
         let mut asked = Asked::default();
         let options = self.options();
         let mut requests = Vec::new();
@@ -612,7 +605,7 @@ impl MirrorArgs {
             }
             let root = context.root_module(dir.clone(), *tool);
             if self.from.is_some() || self.providers_only {
-                let wishes = wishes_of_root(&root, options, reporter, &mut asked.failures)?;
+                let wishes = wishes_of_root(&root, options, &mut asked.failures)?;
                 asked.wishes.extend(wishes);
             } else {
                 asked.roots.push(root);

@@ -49,10 +49,8 @@ impl OutdatedArgs {
     ) -> Result<Option<ExitCode>, CommandError> {
         let roots =
             Roots::find(context, self.recursive, Purpose::Work, PackagesFrom::Methods).await?;
-        let reporter = context.reporter();
-        let mut report = outdated(&roots.sourced(context), context.jobs, &reporter).await;
-        drop(reporter);
-        self.warn_of_modules(context, report.not_installed);
+        let mut report = outdated(&roots.sourced(context), context.jobs).await;
+        self.warn_of_modules(report.not_installed);
         let (providers, modules) = (report.providers_behind(), report.modules_behind());
         if self.check && providers + modules > 0 {
             let locked_modules = report.locked_modules_behind();
@@ -71,7 +69,7 @@ impl OutdatedArgs {
         Ok(report.exit_code())
     }
 
-    fn warn_of_modules(&self, context: &Context<'_>, not_installed: usize) {
+    fn warn_of_modules(&self, not_installed: usize) {
         if not_installed == 0 {
             return;
         }
@@ -80,7 +78,7 @@ impl OutdatedArgs {
             "left out the requirements of {modules} not installed yet; run `provender install --modules-only` first"
         );
         let text = if self.recursive { for_all_roots(&text) } else { text };
-        context.printer.warning(&text);
+        tracing::warn!("{text}");
     }
 
     fn show(&self, context: &Context<'_>, report: &OutdatedReport) {

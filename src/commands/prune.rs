@@ -67,7 +67,7 @@ impl PruneArgs {
         let rules = context.proof_rules(context.tool, &context.signer_files(None))?.strict();
         let store = store.judged_by(Arc::new(rules));
         let request = PruneRequest {
-            wishes: self.as_mirror_args().provider_wishes(context, &store, &reporter).await?,
+            wishes: self.as_mirror_args().provider_wishes(context, &store).await?,
             store,
             wanted_within: signed(self.wanted_within),
             grace: signed(self.grace),

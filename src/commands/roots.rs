@@ -151,7 +151,7 @@ pub(super) async fn below(
     };
     for skipped in &found.skipped {
         let text = format!("skipping root modules: {skipped}");
-        context.printer.warning(&text);
+        tracing::warn!("{text}");
     }
     Ok(found.roots)
 }

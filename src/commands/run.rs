@@ -33,7 +33,9 @@ pub fn run(
 ) -> process::ExitCode {
     let args: Vec<OsString> = args.into_iter().collect();
     if is_helper_call(&args) {
-        return answer(&args, &plain_printer(false));
+        let printer = plain_printer(false);
+        install_logger(&printer);
+        return answer(&args, &printer);
     }
     let args = translated(args);
     let cli = match Cli::try_parse_from(&args) {

@@ -29,8 +29,7 @@ impl VersionsArgs {
         }
         let request = context.provider(&self.address)?;
         let network = context.network(PackagesFrom::Methods)?;
-        let reporter = context.reporter();
-        let listed = list_versions(&*network.source, &request, &reporter).await?;
+        let listed = list_versions(&*network.source, &request).await?;
         let rows = listed.versions.iter().map(|offer| row(&listed, offer));
         if context.printer.is_json() {
             let report = JsonReport::of_versions("versions", rows.collect());

@@ -71,7 +71,7 @@ pub use packages::proved_mirror::ProvedMirrorSource;
 pub use packages::seen_signers::SeenSigners;
 pub use packages::selection::Choice;
 pub use packages::signature_demand::SignatureDemand;
-pub use reporter::{Reporter, SilentReporter, Stage};
+pub use reporter::{Reporter, SilentReporter, Stage, Warnings};
 pub use results::finding::{Finding, FindingKind, ModuleSubject, Remedy, Subject};
 pub use results::module::ModuleOutcome;
 pub use results::outcome::{Action, PackageOutcome, Summary};

@@ -2,6 +2,8 @@
 //!
 //! Events of one package come in this order: `started`, then any number of `sized`, `advanced`,
 //! `resumed`, `restarted` and `stage`, then `finished`. Packages that need no work come as `finished` only.
+//!
+//! Warnings are not reported here, but with `tracing::warn!`, as in all other modules.
 
 use crate::document::PackageId;
 use crate::ops::PackageOutcome;
@@ -13,6 +15,23 @@ pub enum Stage {
     Proving,
     /// Files are written.
     Unpacking,
+}
+
+/// Whether code that several commands share logs its warnings.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Warnings {
+    Show,
+    /// For callers that only look something up, so that the warnings do not concern their users.
+    Hide,
+}
+
+impl Warnings {
+    pub(in crate::ops) fn log(self, text: &str) {
+        match self {
+            Self::Show => tracing::warn!("{text}"),
+            Self::Hide => {}
+        }
+    }
 }
 
 /// Receives the events of a run, from several threads at once.
@@ -32,8 +51,6 @@ pub trait Reporter: Send + Sync {
     fn stage(&self, id: &PackageId, stage: Stage);
     /// The package is done: installed, kept or failed.
     fn finished(&self, outcome: &PackageOutcome);
-    /// For problems that do not stop the run.
-    fn warning(&self, text: &str);
     /// For messages that are worth a line in a normal run.
     fn note(&self, text: &str);
 }
@@ -51,6 +68,5 @@ impl Reporter for SilentReporter {
     fn restarted(&self, _: &PackageId) {}
     fn stage(&self, _: &PackageId, _: Stage) {}
     fn finished(&self, _: &PackageOutcome) {}
-    fn warning(&self, _: &str) {}
     fn note(&self, _: &str) {}
 }

@@ -3,8 +3,8 @@
 use crate::address::ProviderAddr;
 use crate::config::ProviderRequest;
 use crate::document::OfferedVersion;
+use crate::ops::OpError;
 use crate::ops::packages::selection::no_matching_version;
-use crate::ops::{OpError, Reporter};
 use crate::secret::excerpt;
 use crate::source::Source;
 use crate::version::Prereleases;
@@ -22,12 +22,11 @@ pub struct ListedVersions {
 pub async fn list_versions(
     source: &dyn Source,
     request: &ProviderRequest,
-    reporter: &dyn Reporter,
 ) -> Result<ListedVersions, OpError> {
     let addr = &request.addr;
     let answer = source.available_versions(addr).await;
     let answer = answer.map_err(|source| OpError::Versions { addr: addr.clone(), source })?;
-    tell_oddities(addr, &answer, reporter);
+    tell_oddities(addr, &answer);
     let allowed = |offer: &&OfferedVersion| {
         request.constraints.is_empty()
             || request.constraints.allows(&offer.version, Prereleases::ExactOnly)
@@ -40,32 +39,23 @@ pub async fn list_versions(
 }
 
 /// Reports the registry's warnings, and the versions that were skipped.
-pub(super) fn tell_oddities(
-    addr: &ProviderAddr,
-    answer: &crate::document::AvailableVersions,
-    reporter: &dyn Reporter,
-) {
+pub(super) fn tell_oddities(addr: &ProviderAddr, answer: &crate::document::AvailableVersions) {
     for warning in &answer.warnings {
-        reporter.warning(&format!(
-            "the registry has a warning about `{addr}`: {}",
-            shortened(warning, 500)
-        ));
+        tracing::warn!("the registry has a warning about `{addr}`: {}", shortened(warning, 500));
     }
     let hidden = answer.warning_count - answer.warnings.len();
     if hidden > 0 {
-        reporter.warning(&format!(
-            "{hidden} more warnings from the registry about `{addr}` are not shown"
-        ));
+        tracing::warn!("{hidden} more warnings from the registry about `{addr}` are not shown");
     }
     if !answer.unparsable.is_empty() {
         let texts = answer.unparsable.iter();
         let texts: Vec<String> = texts.map(|text| format!("`{}`", shortened(text, 60))).collect();
         let rest = answer.unparsable_count - texts.len();
         let more = if rest > 0 { format!(" and {rest} more") } else { String::new() };
-        reporter.warning(&format!(
+        tracing::warn!(
             "skipped versions of `{addr}` that cannot be parsed: {}{more}",
             texts.join(", ")
-        ));
+        );
     }
 }
 

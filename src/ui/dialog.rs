@@ -30,10 +30,6 @@ impl LoginDialog for TerminalDialog {
         self.printer.note(text);
     }
 
-    fn warning(&self, text: &str) {
-        self.printer.warning(text);
-    }
-
     fn url(&self, url: &Url) {
         self.printer.request(url.as_str());
     }

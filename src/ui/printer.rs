@@ -186,8 +186,8 @@ impl Printer {
     }
 
     /// Prints a warning on stderr, unless `-q` is given. Repeated warnings, for example from
-    /// several root modules, are printed once.
-    pub fn warning(&self, text: &str) {
+    /// several root modules, are printed once. Other modules use `tracing::warn!`.
+    pub(super) fn warning(&self, text: &str) {
         if self.options.verbosity == Verbosity::Quiet {
             return;
         }

@@ -167,10 +167,6 @@ impl Reporter for ProgressReporter {
         }
     }
 
-    fn warning(&self, text: &str) {
-        self.printer.warning(text);
-    }
-
     fn note(&self, text: &str) {
         self.note_once(text.to_owned(), text);
     }

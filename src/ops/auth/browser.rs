@@ -79,7 +79,7 @@ pub(in crate::ops) async fn ask_for_code(
     let url = request.url();
     let mut server = CallbackServer::start(listener, state.clone());
     let pasted = (!open(login, dialog, &url)).then(|| invite(dialog, port));
-    let waiting = wait(&mut server, pasted, port, &state, dialog);
+    let waiting = wait(&mut server, pasted, port, &state);
     let Ok(came) = tokio::time::timeout(login.timeout, waiting).await else {
         let seconds = login.timeout.as_secs();
         let plural = if seconds == 1 { "" } else { "s" };
@@ -129,10 +129,10 @@ fn open(login: &BrowserLogin<'_>, dialog: &Arc<dyn LoginDialog>, url: &Url) -> b
             true
         }
         Err(error) => {
-            dialog.warning(&format!(
+            tracing::warn!(
                 "cannot start the browser `{}`: {error}; open the address yourself",
                 browser.program().display()
-            ));
+            );
             false
         }
     }
@@ -155,7 +155,6 @@ async fn wait(
     mut pasted: Option<mpsc::Receiver<Secret>>,
     port: u16,
     state: &State,
-    dialog: &Arc<dyn LoginDialog>,
 ) -> Result<(Callback, Option<Arrival>), LoginError> {
     loop {
         let next_line = async {
@@ -174,7 +173,7 @@ async fn wait(
                 Some(line) if line.expose().trim().is_empty() => {}
                 Some(line) => match pasted_callback(line.expose(), port, state) {
                     Ok(callback) => return Ok((callback, None)),
-                    Err(error) => dialog.warning(&format!("ignored the pasted text: {error}")),
+                    Err(error) => tracing::warn!("ignored the pasted text: {error}"),
                 },
             },
         }

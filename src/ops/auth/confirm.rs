@@ -53,7 +53,7 @@ pub(in crate::ops) async fn confirm_hosts(
     if others.is_empty() || confirmed.is_some_and(|known| known.has(host, &origins)) {
         return Ok(());
     }
-    dialog.warning(&format!("`{host}` sends its users to another host to log in"));
+    tracing::warn!("`{host}` sends its users to another host to log in");
     for (part, origin) in &origins {
         dialog.note(&format!("{part}: {origin}"));
     }
@@ -78,7 +78,7 @@ pub(in crate::ops) async fn confirm_hosts(
         }
     }
     if let Some(Err(error)) = confirmed.map(|known| known.add(host, origins)) {
-        dialog.warning(&format!("cannot save your answer, so you will be asked again: {error}"));
+        tracing::warn!("cannot save your answer, so you will be asked again: {error}");
     }
     Ok(())
 }
@@ -102,7 +102,6 @@ mod tests {
 
     impl LoginDialog for User {
         fn note(&self, _: &str) {}
-        fn warning(&self, _: &str) {}
         fn url(&self, _: &Url) {}
         fn is_interactive(&self) -> bool {
             self.is_there

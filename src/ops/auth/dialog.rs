@@ -12,8 +12,6 @@ use crate::secret::Secret;
 pub trait LoginDialog: Send + Sync {
     /// For messages that are worth a line in a normal run.
     fn note(&self, text: &str);
-    /// For problems that do not stop the login.
-    fn warning(&self, text: &str);
     /// Prints a URL to open, alone on its line so that people and scripts can copy it. It is shown
     /// in any case.
     fn url(&self, url: &Url);

@@ -79,7 +79,7 @@ pub async fn log_in(
     let hidden = hidden_by(&storage, parts.environment);
     storage.prepare(host).await?;
     dialog.note(&format!("the token for `{host}` will be stored in {storage}"));
-    warn_of_hiding(host, &storage, hidden.as_deref(), parts, dialog.as_ref());
+    warn_of_hiding(host, &storage, hidden.as_deref(), parts);
     let login = Login { host, parts, storage, dialog };
     match request.from {
         TokenFrom::StandardInput => login.with_given_token().await,
@@ -107,7 +107,7 @@ impl Login<'_> {
         let services = parts.discovery.services(host).await;
         let services =
             services.map_err(|source| LoginError::Discovery { host: host.clone(), source })?;
-        let way = login_way(host, &services, dialog.as_ref())?;
+        let way = login_way(host, &services)?;
         // The services of a `host` block need no confirmation, because the user has written them.
         if !services.hops().is_empty() {
             let confirmed = parts.data_dir.as_deref().map(ConfirmedHosts::in_dir);
@@ -190,9 +190,9 @@ impl Login<'_> {
                         account = check_token(host, &tfe, &token, self.parts.http).await?;
                     }
                 }
-                Err(error) => self.dialog.warning(&format!(
-                    "the token will be stored without a check by `{host}`: {error}"
-                )),
+                Err(error) => {
+                    tracing::warn!("the token will be stored without a check by `{host}`: {error}")
+                }
             }
         }
         self.keep(bare(token), account).await
@@ -215,16 +215,13 @@ impl Login<'_> {
 
     fn tell_of_edit(&self, edited: &Edited) {
         if let Some(reason) = &edited.unreadable {
-            self.dialog.warning(&format!(
+            tracing::warn!(
                 "`terraform` and `tofu` cannot read {} or any token in it: {reason}",
                 self.storage
-            ));
+            );
         }
         if edited.replaced_link {
-            self.dialog.warning(&format!(
-                "{} was a symbolic link and is now a regular file",
-                self.storage
-            ));
+            tracing::warn!("{} was a symbolic link and is now a regular file", self.storage);
         }
     }
 }
@@ -250,7 +247,6 @@ fn warn_of_hiding(
     storage: &Storage,
     hidden: Option<&Path>,
     parts: &LoginParts<'_>,
-    dialog: &dyn LoginDialog,
 ) {
     let credentials = crate::auth::Credentials::new(parts.environment, &CliConfig::default());
     let hides = credentials
@@ -258,7 +254,7 @@ fn warn_of_hiding(
         .map(|found| found.source)
         .or_else(|| credentials.without_token(host).cloned());
     if let Some(source) = hides {
-        dialog.warning(&format!("{source} is set and hides the new token from all tools"));
+        tracing::warn!("{source} is set and hides the new token from all tools");
     }
     let Storage::File(path) = storage else {
         return;
@@ -270,20 +266,18 @@ fn warn_of_hiding(
     {
         let instead = variable_for(host);
         let instead = instead.map_or_else(String::new, |it| format!(", or set `{it}` instead"));
-        dialog.warning(&format!(
-            "`{name}` is set, so the tools do not read {storage}; unset it{instead}"
-        ));
+        tracing::warn!("`{name}` is set, so the tools do not read {storage}; unset it{instead}");
     }
     if let Some(entry) = parts.config.credentials.get(host)
         && entry.place.file != *path
     {
-        dialog.warning(&format!("`{}` hides the new token", entry.place));
+        tracing::warn!("`{}` hides the new token", entry.place);
     }
     if let Some(hidden) = hidden {
-        dialog.warning(&format!(
+        tracing::warn!(
             "the login creates `{}`, so `tofu` will no longer read `{}`",
             path.parent().unwrap_or(path).display(),
             hidden.display()
-        ));
+        );
     }
 }

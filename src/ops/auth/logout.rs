@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use crate::address::Hostname;
 use crate::auth::{Credentials, CredentialsHelper, CredentialsSource, HelperError, Storage};
-use crate::ops::{LoginDialog, LoginError, LoginParts, auth_status};
+use crate::ops::{LoginError, LoginParts, auth_status};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogoutOutcome {
@@ -22,7 +22,6 @@ pub async fn log_out(
     host: &Hostname,
     parts: &LoginParts<'_>,
     helper: Option<Result<CredentialsHelper, HelperError>>,
-    dialog: &dyn LoginDialog,
     reread: impl FnOnce() -> Credentials,
 ) -> Result<LogoutOutcome, LoginError> {
     let storage = Storage::of(host, parts.config, parts.file.as_deref(), helper)?;
@@ -34,13 +33,13 @@ pub async fn log_out(
     let edited =
         if is_known { storage.forget(host).await? } else { crate::auth::Edited::default() };
     if edited.replaced_link {
-        dialog.warning(&format!(
+        tracing::warn!(
             "{storage} was a symbolic link and is now a regular file; its old target still has the token"
-        ));
+        );
     }
     let now = auth_status(std::slice::from_ref(host), &reread(), BTreeSet::new()).await;
     for failure in now.iter().filter_map(|it| it.failure.as_ref()) {
-        dialog.warning(&format!("the credentials helper may still have a token: {failure}"));
+        tracing::warn!("the credentials helper may still have a token: {failure}");
     }
     Ok(LogoutOutcome {
         host: host.clone(),

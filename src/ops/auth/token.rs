@@ -44,7 +44,7 @@ pub(in crate::ops) async fn ask_for_token(
             && let Some(mut program) = Browser::find(parts.environment, &page)
             && let Err(error) = program.open()
         {
-            dialog.warning(&format!("cannot start the browser: {error}; open the page yourself"));
+            tracing::warn!("cannot start the browser: {error}; open the page yourself");
         }
     }
     let question = format!("token for {host} (not shown): ");

@@ -7,8 +7,8 @@ use url::Url;
 use crate::address::Hostname;
 use crate::document::{Grant, LoginService};
 use crate::failure::ExitCode;
+use crate::ops::LoginError;
 use crate::ops::auth::error::by_hand;
-use crate::ops::{LoginDialog, LoginError};
 use crate::registry::{DiscoveryError, ServiceId, Services};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,11 +39,7 @@ pub(in crate::ops) const TFE: ServiceId = ServiceId::new("tfe.v2");
 
 /// Selects how to log in. If `login.v1` cannot be read, this warns and selects the page for tokens.
 /// If `login.v1` contains nothing usable, this fails.
-pub fn login_way(
-    host: &Hostname,
-    services: &Services,
-    dialog: &dyn LoginDialog,
-) -> Result<LoginWay, LoginError> {
+pub fn login_way(host: &Hostname, services: &Services) -> Result<LoginWay, LoginError> {
     let unreadable = match services.login() {
         Ok(Some(service)) => return by_service(host, service),
         Ok(None) => None,
@@ -53,7 +49,7 @@ pub fn login_way(
     match (services.url(TFE), unreadable) {
         (Ok(tfe), None) => Ok(LoginWay::Paste { tfe }),
         (Ok(tfe), Some(error)) => {
-            dialog.warning(&format!("cannot use the browser login of `{host}`: {error}"));
+            tracing::warn!("cannot use the browser login of `{host}`: {error}");
             Ok(LoginWay::Paste { tfe })
         }
         (Err(_), Some(source)) => Err(LoginError::Service { host, source }),

@@ -51,8 +51,7 @@ pub async fn install_into_directory(
     let wishes: Vec<Wish> = request.requests.iter().map(wish).collect();
     let platforms = PlatformChoice::Listed(request.platforms.clone());
     let prereleases = Prereleases::ExactOnly;
-    let wanted =
-        wanted(source, &wishes, &platforms, prereleases, request.jobs, fetcher.reporter).await;
+    let wanted = wanted(source, &wishes, &platforms, prereleases, request.jobs).await;
     let store = InstallStore::of_mirror(RootedPath::new(&request.dir));
     let installer = Installer {
         obtainer: Obtainer { source, fetcher, contents: Contents::Files },

@@ -107,7 +107,7 @@ impl Installer<'_> {
         let published = obtained.published.clone();
         let (package, staged, trouble) = prove(move || stage(&store, obtained)).await?;
         if let Some(trouble) = trouble {
-            usable::<()>(Err(trouble), reporter)?;
+            usable::<()>(Err(trouble))?;
         }
         prior.check(
             package.matches_any(prior.locked().unwrap_or_default())?,

@@ -35,7 +35,6 @@ pub(in crate::ops) async fn link_usable(
     prior: Prior<'_>,
     fetcher: &Fetcher<'_>,
 ) -> Result<Option<Linked>, PackageFailure> {
-    let reporter = fetcher.reporter;
     let Some(cache) = cache else {
         return Ok(None);
     };
@@ -48,7 +47,7 @@ pub(in crate::ops) async fn link_usable(
         Wanted::Any => match locked(cache, id).await {
             Ok(lock) => Some(lock),
             Err(error) => {
-                warn(NAME, &error, reporter);
+                warn(NAME, &error);
                 return Ok(None);
             }
         },
@@ -61,11 +60,11 @@ pub(in crate::ops) async fn link_usable(
     })
     .await?;
     if let Some(Linked { verdict: Some(_), .. }) = linked {
-        reporter.warning(&format!(
+        tracing::warn!(
             "{id} is used from the plugin cache without verification, as \
              `plugin_cache_may_break_dependency_lock_file` allows; the lock file gets no hashes for other \
              platforms"
-        ));
+        );
     }
     Ok(linked)
 }
@@ -96,7 +95,7 @@ pub(in crate::ops) async fn place(
     })
     .await?;
     if let Some(trouble) = trouble {
-        warn(NAME, &trouble, fetcher.reporter);
+        warn(NAME, &trouble);
     }
     Ok(())
 }

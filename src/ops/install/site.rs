@@ -20,7 +20,7 @@ use crate::ops::roots::lock_hashes::{hashes_after_install, hashes_after_link, ne
 use crate::ops::roots::requirements::{Completeness, requirements_of_tree, root_requirements};
 use crate::ops::{
     Action, Effect, Fetcher, InstallTreeRequest, Kinds, LockMode, LockedVersions, OpError,
-    PackageFailure, PackageOutcome, Reporter, RootRequirements, SourcedRoot, Summary,
+    PackageFailure, PackageOutcome, Reporter, RootRequirements, SourcedRoot, Summary, Warnings,
 };
 use crate::store::{InstallStore, PackageCache, Siblings};
 
@@ -49,13 +49,13 @@ impl<'a> Site<'a> {
         let module = &root.module;
         let mut results = Summary::default();
         let required = match modules {
-            None => requirements_of_installed(module, reporter)?,
+            None => requirements_of_installed(module)?,
             Some(InstalledModules { walk, outcomes }) => {
                 let has_failed = outcomes.iter().any(|outcome| outcome.error.is_some());
                 let completeness =
                     if has_failed { Completeness::ModulesMissing } else { Completeness::Whole };
                 results.modules = outcomes;
-                requirements_of_tree(walk, completeness, module, reporter)?
+                requirements_of_tree(walk, completeness, module, Warnings::Show)?
             }
         };
         let versions = match request.lock_mode {
@@ -66,7 +66,7 @@ impl<'a> Site<'a> {
         let mut account = RootAccount::open(root, terms, required, results)?;
         let store = InstallStore::new(module.data_dir.join("providers")).with_siblings(siblings);
         require_leftovers(&mut account, &store);
-        let overridden = leave_out_overridden(&mut account.required, root, reporter);
+        let overridden = leave_out_overridden(&mut account.required, root);
         if request.lock_mode == LockMode::Locked {
             refuse_changes(&account, &overridden)?;
         }
@@ -241,15 +241,14 @@ fn require_leftovers(account: &mut RootAccount<'_>, store: &InstallStore) {
 fn leave_out_overridden(
     required: &mut RootRequirements,
     root: &SourcedRoot<'_>,
-    reporter: &dyn Reporter,
 ) -> BTreeSet<ProviderAddr> {
     let mut overridden = BTreeSet::new();
     for (addr, dir) in root.overridden {
         if required.requirements.remove(addr).is_some() {
-            reporter.warning(&format!(
+            tracing::warn!(
                 "`{addr}` is not installed: `dev_overrides` in the CLI configuration points to `{}`",
                 dir.display()
-            ));
+            );
             overridden.insert(addr.clone());
         }
     }
@@ -276,16 +275,13 @@ fn refuse_changes(
 }
 
 /// The requirements of `root` and its installed modules, with a warning for each other module.
-fn requirements_of_installed(
-    root: &RootModule,
-    reporter: &dyn Reporter,
-) -> Result<RootRequirements, OpError> {
-    let required = root_requirements(root, reporter)?;
+fn requirements_of_installed(root: &RootModule) -> Result<RootRequirements, OpError> {
+    let required = root_requirements(root, Warnings::Show)?;
     for OpenCall { key, source, place, .. } in &required.not_installed {
-        reporter.warning(&format!(
+        tracing::warn!(
             "module `{key}` from `{}` is not installed, so providers that only it requires are left out ({place})",
             source.redacted()
-        ));
+        );
     }
     Ok(required)
 }

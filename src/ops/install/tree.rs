@@ -55,14 +55,14 @@ pub async fn install_tree(
     on_blocking_pool(move || remove_leftovers(&dirs)).await;
     let sites = prepare(fetcher, request).await;
     let readable: Vec<_> = sites.iter().filter_map(|site| site.as_ref().ok()).collect();
-    let needs = select(&readable, fetcher, request).await;
+    let needs = select(&readable, request).await;
     for site in &readable {
         // A root module without requirements may still have to update its lock file.
         site.close_if_complete().await;
     }
     install_packages(&readable, needs, fetcher, request.jobs).await;
     let accounts: Vec<_> = readable.iter().map(|site| &site.account).collect();
-    warn_of_lost_platforms(&accounts, fetcher.reporter);
+    warn_of_lost_platforms(&accounts);
     let sites = sites.into_iter();
     sites.map(|site| site.map(|site| site.account.into_summary())).collect()
 }
@@ -117,14 +117,10 @@ fn installer_for<'i, 'a: 'i>(
 }
 
 /// Selects the packages, each with the root modules that need it.
-async fn select<'a>(
-    sites: &[&'a Site<'a>],
-    fetcher: &Fetcher<'_>,
-    request: &InstallTreeRequest<'_>,
-) -> Needs<'a> {
+async fn select<'a>(sites: &[&'a Site<'a>], request: &InstallTreeRequest<'_>) -> Needs<'a> {
     let accounts: Vec<_> = sites.iter().map(|site| &site.account).collect();
     let mut needs = Needs::new();
-    for (number, addr, version) in select_all(&accounts, request.jobs, fetcher.reporter).await {
+    for (number, addr, version) in select_all(&accounts, request.jobs).await {
         if accounts[number].expect_package() {
             let id = PackageId { addr, version, platform: request.platform.clone() };
             needs.entry(id).or_default().push(sites[number]);

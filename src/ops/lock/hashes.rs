@@ -163,7 +163,7 @@ impl Hasher<'_> {
         let published = obtained.published.clone();
         let (package, contents, trouble) = prove(move || contents(obtained)).await?;
         if let Some(trouble) = trouble {
-            usable::<()>(Err(trouble), reporter)?;
+            usable::<()>(Err(trouble))?;
         }
         Ok(HashedPackage {
             verdict: package.verdict().clone(),

@@ -81,8 +81,7 @@ impl<'l> ModuleLocker<'l> {
         let mut packages: Vec<ModulePackages<'l>> = Vec::new();
         for root in &request.roots {
             if packages_of(&packages, root.modules).is_none() {
-                let (cache, reporter) = (fetcher.cache, fetcher.reporter);
-                packages.push(ModulePackages::new(root.modules, cache, reporter));
+                packages.push(ModulePackages::new(root.modules, fetcher.cache));
             }
         }
         Self {
@@ -300,9 +299,9 @@ impl Site<'_, '_> {
             Kinds::Modules => "",
             Kinds::All | Kinds::Providers => ", and providers that only it requires are left out",
         };
-        self.locker.reporter.warning(&format!(
+        tracing::warn!(
             "module `{key}` from `{source}` is not in the package cache, so the locks of the modules that it calls are kept{providers} ({place})"
-        ));
+        );
     }
 
     /// Keeps the entries of a call and below it. Returns whether there are any.

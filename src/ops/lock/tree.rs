@@ -33,7 +33,7 @@ use crate::ops::roots::requirements::{configuration_requirements, requirements_o
 use crate::ops::spans::package_span;
 use crate::ops::{
     Action, Effect, Fetcher, Kinds, LockedVersions, MissingPlatformPolicy, ModuleName, OpError,
-    PackageFailure, PackageOutcome, Reporter, SourcedRoot, Summary, TreeSummary,
+    PackageFailure, PackageOutcome, Reporter, SourcedRoot, Summary, TreeSummary, Warnings,
 };
 use crate::source::PackageMeta;
 use crate::store::PackageCache;
@@ -114,7 +114,7 @@ pub async fn lock_tree(fetcher: &Fetcher<'_>, request: &LockTreeRequest<'_>) -> 
     for account in &readable {
         close(account, request.effect).await;
     }
-    warn_of_lost_platforms(&readable, fetcher.reporter);
+    warn_of_lost_platforms(&readable);
     let results = accounts.into_iter().map(|account| account.map(RootAccount::into_summary));
     TreeSummary::of(VERB, &request.roots, results.collect())
 }
@@ -129,12 +129,12 @@ fn open_account<'r>(
 ) -> Result<RootAccount<'r>, OpError> {
     let mut results = Summary::default();
     let mut required = match modules {
-        None => configuration_requirements(&root.module, reporter)?,
+        None => configuration_requirements(&root.module)?,
         Some(LockedTree { walk, completeness, outcomes, failure, is_written }) => {
             results.modules = outcomes;
             results.failures.extend(failure);
             results.written.extend(is_written.then_some(MODULE_LOCK_NAME));
-            requirements_of_calls(walk, completeness, &root.module, reporter)?
+            requirements_of_calls(walk, completeness, &root.module, Warnings::Show)?
         }
     };
     if let Some(error) = required.missing_module() {
@@ -185,7 +185,7 @@ async fn select<'a>(
     request: &LockTreeRequest<'_>,
 ) -> Needs<'a> {
     let mut needs = Needs::new();
-    for (number, addr, version) in select_all(accounts, request.jobs, fetcher.reporter).await {
+    for (number, addr, version) in select_all(accounts, request.jobs).await {
         let account = accounts[number];
         let mut platforms = earlier_platforms(account, &addr, &version, fetcher.cache).await;
         platforms.extend(request.platforms.iter().cloned());
@@ -290,15 +290,17 @@ impl Work<'_> {
     /// Locks the hashes of a package. The outcome says whether any is new.
     fn gain(&self, account: &RootAccount<'_>, id: &PackageId, hashed: &HashedPackage) {
         if contradicts(account, id, hashed) {
-            self.fetcher.reporter.warning(&format!(
+            tracing::warn!(
                 "the unsigned package of `{}` {} for `{}` is not one of the archives in the lock file; restore the \
                  lock file unless you trust the source",
-                id.addr, id.version, id.platform
-            ));
+                id.addr,
+                id.version,
+                id.platform
+            );
         }
         if let Some(error) = replacement(account, id, hashed) {
             match self.effect {
-                Effect::Write => self.fetcher.reporter.warning(&error.to_string()),
+                Effect::Write => tracing::warn!("{error}"),
                 Effect::Preview => account.fail(error),
             }
         }

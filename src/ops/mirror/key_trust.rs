@@ -45,7 +45,7 @@ use crate::ops::blocking::on_blocking_pool;
 use crate::ops::error::KnownFrom;
 use crate::ops::mirror::run::registry_sums;
 use crate::ops::packages::seen_signers::{add, add_first, today};
-use crate::ops::{PackageFailure, Reporter, SignatureDemand};
+use crate::ops::{PackageFailure, SignatureDemand};
 use crate::package::fingerprints;
 use crate::source::{PackageMeta, ShasumsProof};
 use crate::store::{MirrorLock, MirrorStore, ProofRules, ProviderProofs, SignerFile, StoreError};
@@ -114,7 +114,6 @@ impl KeyTrust {
         store: &MirrorStore,
         meta: &PackageMeta,
         new_keys: NewKeys,
-        reporter: &dyn Reporter,
     ) -> Result<(), PackageFailure> {
         let (addr, sums) = (&meta.id.addr, meta.shasums());
         let proofs = self.proofs(store, addr).await?;
@@ -135,9 +134,9 @@ impl KeyTrust {
         let is_new = |key: &String| !known.contains(key) && !seen.contains(key);
         let listed = fingerprints(&sums.signing_keys).into_iter();
         for key in listed.filter(|key| is_new(key) && Some(key) != signer_of(Some(sums))) {
-            reporter.warning(&format!(
+            tracing::warn!(
                 "the source of `{addr}` lists a new signing key, `{key}`; packages that it signs need `--accept-new-keys`"
-            ));
+            );
         }
         Ok(())
     }
@@ -233,7 +232,6 @@ impl KeyTrust {
         &self,
         files: &SignerFiles,
         new_keys: NewKeys,
-        reporter: &dyn Reporter,
     ) -> Result<(), StoreError> {
         let mut learnt = self.learnt().clone();
         // Otherwise the next run would know the key that this one has refused, and accept it.
@@ -247,7 +245,7 @@ impl KeyTrust {
         if let Some(file) = &files.remembered
             && let Err(error) = save(file).await
         {
-            reporter.warning(&format!("cannot save the signing keys: {error}"));
+            tracing::warn!("cannot save the signing keys: {error}");
         }
         match &files.named {
             Some(file) => save(file).await,

@@ -13,7 +13,7 @@ use crate::document::{AvailableVersions, OfferedVersion, PackageId, WantedVersio
 use crate::ops::packages::selection::Candidates;
 use crate::ops::spans::provider_span;
 use crate::ops::versions::tell_oddities;
-use crate::ops::{Choice, OpError, Reporter, Wish};
+use crate::ops::{Choice, OpError, Wish};
 use crate::source::Source;
 use crate::version::{Prereleases, Version};
 
@@ -53,7 +53,6 @@ pub(in crate::ops) async fn wanted(
     platforms: &PlatformChoice,
     prereleases: Prereleases,
     jobs: usize,
-    reporter: &dyn Reporter,
 ) -> Wanted {
     let mut by_addr: BTreeMap<&ProviderAddr, Vec<&Wish>> = BTreeMap::new();
     for wish in wishes {
@@ -61,7 +60,7 @@ pub(in crate::ops) async fn wanted(
     }
     let parts = stream::iter(by_addr)
         .map(|(addr, wishes)| async move {
-            wanted_of_provider(source, addr, &wishes, platforms, prereleases, reporter)
+            wanted_of_provider(source, addr, &wishes, platforms, prereleases)
                 .instrument(provider_span(addr))
                 .await
         })
@@ -87,7 +86,6 @@ async fn wanted_of_provider(
     wishes: &[&Wish],
     platforms: &PlatformChoice,
     prereleases: Prereleases,
-    reporter: &dyn Reporter,
 ) -> Wanted {
     let mut wanted = Wanted::default();
     for wish in wishes {
@@ -101,7 +99,7 @@ async fn wanted_of_provider(
     let answer = if needs_list {
         match source.available_versions(addr).await {
             Ok(answer) => {
-                tell_oddities(addr, &answer, reporter);
+                tell_oddities(addr, &answer);
                 let (policy, offered) = (source.policy(), answer.versions.iter());
                 let check = |it: &OfferedVersion| policy.rules.check_provider(addr, &it.version);
                 policy.note_denied(offered.filter_map(|it| check(it).err()));

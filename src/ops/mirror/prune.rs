@@ -80,7 +80,7 @@ pub async fn prune(
     };
     let (store, age) = (request.store.clone(), request.wanted_within);
     let mut needed = on_blocking_pool(move || store.wanted_within(age)).await?.providers;
-    for (addr, versions) in needed_of(request, reporter).await? {
+    for (addr, versions) in needed_of(request).await? {
         needed.entry(addr).or_default().extend(versions);
     }
     let (store, grace) = (request.store.clone(), request.grace);
@@ -110,16 +110,12 @@ pub async fn prune(
 }
 
 /// The versions in the mirror that the wishes select.
-async fn needed_of(
-    request: &PruneRequest,
-    reporter: &dyn Reporter,
-) -> Result<WantedVersions, OpError> {
+async fn needed_of(request: &PruneRequest) -> Result<WantedVersions, OpError> {
     let source = ProvedMirrorSource::new(request.store.clone(), LayoutUse::Any);
     let source = Box::new(source.with_proved_versions());
     let source = RuledSource::new(source, Arc::clone(&request.policy));
     let (platforms, prereleases) = (PlatformChoice::All, Prereleases::ExactOnly);
-    let wanted =
-        wanted(&source, &request.wishes, &platforms, prereleases, request.jobs, reporter).await;
+    let wanted = wanted(&source, &request.wishes, &platforms, prereleases, request.jobs).await;
     // The mirror need not have everything.
     let is_absent = |failure: &OpError| failure.exit_code() == ExitCode::NotFound;
     if let Some(failure) = wanted.failures.into_iter().find(|failure| !is_absent(failure)) {

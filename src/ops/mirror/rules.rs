@@ -89,7 +89,7 @@ impl Run<'_> {
             known.insert(addr.clone(), Some(versions));
         }
         for mistake in rules.mistakes(&known) {
-            self.fetcher.reporter.warning(&mistake);
+            tracing::warn!("{mistake}");
         }
         Ok(())
     }
@@ -196,7 +196,7 @@ impl Run<'_> {
     fn warn(&self, addr: &ProviderAddr, decision: Decision<Version>, unproved: &BTreeSet<Version>) {
         let (root, taken_over) = (self.store.root(), self.request.notes.denied.get(addr));
         for warning in decision.warnings(&root, addr, taken_over, unproved) {
-            self.fetcher.reporter.warning(&self.effect.announced(&warning));
+            tracing::warn!("{}", self.effect.announced(&warning));
         }
     }
 
@@ -218,9 +218,9 @@ impl Run<'_> {
             let mut held = held.remove(&addr.to_string()).unwrap_or_default();
             for version in needed.get(addr).into_iter().flatten() {
                 if let Some(reason) = held.remove(version) {
-                    self.fetcher.reporter.warning(&format!(
+                    tracing::warn!(
                         "a lock file needs `{addr}` {version}, so all clients of the mirror can select it, although it would be {reason}"
-                    ));
+                    );
                 }
             }
             let (store, asked) = (self.store.clone(), addr.clone());

@@ -142,12 +142,12 @@ pub async fn mirror(
     if let Err(error) = run.note_wanted(&needed).await
         && summary.packages.iter().any(|it| it.error.is_none())
     {
-        fetcher.reporter.warning(&format!(
+        tracing::warn!(
             "cannot note in the mirror what is wanted, so `provender prune` may remove it: {}",
             with_causes(&error)
-        ));
+        );
     }
-    let remembered = run.key_trust.remember(&request.signers, request.new_keys, fetcher.reporter);
+    let remembered = run.key_trust.remember(&request.signers, request.new_keys);
     summary.failures.extend(remembered.await.err().map(OpError::Store));
     summary
 }
@@ -169,7 +169,7 @@ fn needed(wanted: &Wanted, request: &MirrorRequest) -> Wants {
 impl MirrorRequest {
     async fn wanted(&self, source: &dyn Source, reporter: &dyn Reporter) -> Wanted {
         let (platforms, prereleases) = (&self.platforms, self.prereleases);
-        let wanted = wanted(source, &self.wishes, platforms, prereleases, self.jobs, reporter);
+        let wanted = wanted(source, &self.wishes, platforms, prereleases, self.jobs);
         let mut wanted = wanted.await;
         self.except.leave_out_unwanted(&mut wanted.packages, reporter);
         wanted
@@ -423,8 +423,7 @@ impl Run<'_> {
     }
 
     pub(super) async fn check_signer(&self, meta: &PackageMeta) -> Result<(), PackageFailure> {
-        let (new_keys, reporter) = (self.request.new_keys, self.fetcher.reporter);
-        self.key_trust.check(self.store, meta, new_keys, reporter).await
+        self.key_trust.check(self.store, meta, self.request.new_keys).await
     }
 
     /// The checks that need the `hashes` of a package, or what other processes have stored by now.
@@ -554,10 +553,10 @@ impl Run<'_> {
         for locked in of_version.into_iter().flatten() {
             let mut locked = locked.iter().filter(known).peekable();
             if locked.peek().is_some() && !locked.any(|hash| hashes.contains(hash)) {
-                self.fetcher.reporter.warning(&format!(
+                tracing::warn!(
                     "none of the hashes in the lock file matches {id}; `{} init` with that lock file will reject the package",
                     self.request.tool.name()
-                ));
+                );
             }
         }
     }
@@ -584,9 +583,9 @@ impl Run<'_> {
             let host = addr.hostname();
             if host.port().is_some() {
                 // Each warning is printed once, so this one names the host, not the provider.
-                self.fetcher.reporter.warning(&format!(
+                tracing::warn!(
                     "`{host}` has a port in its hostname, so the tools can use this mirror for it as a filesystem mirror or through `host` blocks, but not as a network mirror"
-                ));
+                );
             }
             let is_changed =
                 new.contains(&addr) || self.disproved().iter().any(|id| id.addr == addr);
@@ -626,9 +625,9 @@ impl Run<'_> {
 
     fn tell_left_out(&self, addr: &ProviderAddr, left_out: usize) {
         if left_out > 0 {
-            self.fetcher.reporter.warning(&format!(
+            tracing::warn!(
                 "clients do not see all packages of `{addr}` in the mirror, because nothing proves {left_out} of them; see `provender verify --mirror`"
-            ));
+            );
         }
     }
 

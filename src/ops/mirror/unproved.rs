@@ -38,8 +38,8 @@ impl Run<'_> {
         let kept = on_blocking_pool(move || store.record_unproved(&asked, &proofs)).await?;
         let kept = kept.ok_or(failure)?;
         if !kept.has_release {
-            self.fetcher.reporter.warning(
-                "some archives in the mirror could not be compared with their registry; they stay listed as `unauthenticated`",
+            tracing::warn!(
+                "some archives in the mirror could not be compared with their registry; they stay listed as `unauthenticated`"
             );
         }
         Ok(kept_outcome(id.clone(), kept))
@@ -112,7 +112,7 @@ impl Run<'_> {
             Err(failure) => {
                 if !is_silent {
                     let reason = with_causes(&failure);
-                    self.fetcher.reporter.warning(&format!("nothing proves {id}: {reason}"));
+                    tracing::warn!("nothing proves {id}: {reason}");
                 }
                 if self.is_checked() {
                     self.disproved().insert(id);

@@ -13,7 +13,7 @@ use crate::hash::PackageHash;
 use crate::http::SpecifiedBy;
 use crate::ops::roots::lock_file::{adopted, read_lock_file, read_locks};
 use crate::ops::roots::requirements::root_requirements;
-use crate::ops::{Choice, OpError, Reporter, RootRequirements};
+use crate::ops::{Choice, OpError, RootRequirements, Warnings};
 use crate::store::{MirrorStore, WithheldVersions};
 use crate::version::{Latest, Prereleases, Version, VersionConstraints};
 
@@ -128,13 +128,12 @@ pub fn notes_of_mirror(store: &MirrorStore) -> Result<MirrorNotes, OpError> {
 pub fn wishes_of_root(
     root: &RootModule,
     options: WishOptions,
-    reporter: &dyn Reporter,
     failures: &mut Vec<OpError>,
 ) -> Result<Vec<Wish>, OpError> {
-    let mut required = root_requirements(root, reporter)?;
+    let mut required = root_requirements(root, Warnings::Show)?;
     failures.extend(required.missing_module());
     failures.append(&mut required.failures);
-    wishes_of_required(required, root, options, reporter)
+    wishes_of_required(required, root, options)
 }
 
 /// Like [`wishes_of_root`], for requirements that are already known.
@@ -142,10 +141,9 @@ pub(in crate::ops) fn wishes_of_required(
     required: RootRequirements,
     root: &RootModule,
     options: WishOptions,
-    reporter: &dyn Reporter,
 ) -> Result<Vec<Wish>, OpError> {
     let locks = read_locks(root)?;
-    let locks = adopted(locks, root.tool, reporter);
+    let locks = adopted(locks, root.tool, Warnings::Show);
     let (mut wishes, by) = (Vec::new(), Some(place_in_repository(&root.dir)));
     for (addr, constraints) in required.requirements {
         let lock = locks.providers.get(&addr).filter(|_| root.is_own);

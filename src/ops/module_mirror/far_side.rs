@@ -235,10 +235,10 @@ impl NextFarSide {
             ));
         }
         for server in &self.conflicting {
-            reporter.warning(&format!(
+            tracing::warn!(
                 "modules use archives from `{}`, but `--served-at` names the same server; a plain web server cannot be both, so these archives will not be found",
                 server.name()
-            ));
+            );
         }
         if let Some(server) = self.server.as_ref().filter(|_| self.address == Address::Kept)
             && self.changed.iter().any(|(path, _)| path.starts_with(CLIENT_DIR))

@@ -106,10 +106,10 @@ impl Fixing<'_> {
         let (_turn, lock) = self.packages.lock().await?;
         let delete = move |store: &ModuleMirror| store.delete_damaged(&lock, &archive, &evidence);
         if self.packages.in_store(delete).await? {
-            self.packages.reporter.warning(&format!(
+            tracing::warn!(
                 "deleted the damaged archive `{}`; the next run of `mirror` that finds it brings it again",
                 place.display()
-            ));
+            );
         }
         Ok(())
     }

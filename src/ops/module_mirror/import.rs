@@ -81,10 +81,10 @@ pub async fn import_modules(
         Err(error) => return (Vec::new(), vec![error.into()]),
     };
     if let Some(path) = inventory.stray.first() {
-        reporter.warning(&format!(
+        tracing::warn!(
             "skipped what is not part of a mirror, such as `{}`; `provender verify --mirror` lists all of it",
             from.place(path).display()
-        ));
+        );
     }
     let import = Import { packages, hosts, from };
     let (denied, mut failures) = import.denied(denied, &inventory);
@@ -288,10 +288,10 @@ impl Import<'_> {
     fn providers(&self, addr: &ModuleAddr, found: Option<ServicePath>) -> Option<ServicePath> {
         let kept = self.hosts.providers(addr, found.clone());
         if let Some(found) = found.filter(|found| kept.as_ref() != Some(found)) {
-            self.packages.reporter.warning(&format!(
+            tracing::warn!(
                 "the disk has the providers of `{}` at `{found}`; the mirror keeps what it knows",
                 addr.hostname().for_comparison()
-            ));
+            );
         }
         kept
     }
@@ -428,9 +428,9 @@ impl Import<'_> {
             return Err(ModuleMirrorError::OtherRefs { names: refused, place });
         }
         for name in refused {
-            self.packages.reporter.warning(&format!(
+            tracing::warn!(
                 "`{place}`: the disk would change `{name}`, but clients keep getting what the mirror has; run with `--check` to see how to accept the change"
-            ));
+            );
         }
         let is_new = self.note_repository(place, &evidence).await?;
         if !is_new && update.change == RepositoryChange::Kept {

@@ -30,8 +30,17 @@ pub async fn mirror_modules(
     reporter: &dyn Reporter,
     request: &MirrorModulesRequest,
 ) -> MirroredModules {
+    mirror_with(Packages::new(origins, store, reporter, request), request).await
+}
+
+/// Like [`mirror_modules`], with the settings of `packages`.
+pub(super) async fn mirror_with(
+    packages: Packages<'_>,
+    request: &MirrorModulesRequest,
+) -> MirroredModules {
+    let origins = packages.origins;
     let mut run = Run {
-        packages: Packages::new(origins, store, reporter, request),
+        packages,
         request,
         trees: Vec::new(),
         failures: Vec::new(),

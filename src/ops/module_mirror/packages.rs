@@ -18,7 +18,7 @@ use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::lock::{lock_file, lock_mirror};
 use crate::ops::modules::packages::PackageOrigin;
 use crate::ops::modules::scratch::Scratch;
-use crate::ops::{Action, Effect, ModuleInstallError, ModuleOrigins, Reporter};
+use crate::ops::{Action, Effect, ModuleInstallError, ModuleOrigins, Reporter, Warnings};
 use crate::package::{
     ModuleArchiveError, ModuleFormat, ModuleLimits, check_size, pack_module, unpack_module,
 };
@@ -36,6 +36,7 @@ pub(super) struct Packages<'p> {
     pub(super) origins: &'p ModuleOrigins,
     pub(super) store: ModuleMirror,
     pub(super) reporter: &'p dyn Reporter,
+    pub(super) warnings: Warnings,
     pub(super) tool: Tool,
     pub(super) present: PresentCheck,
     pub(super) effect: Effect,
@@ -98,6 +99,7 @@ impl<'p> Packages<'p> {
             origins,
             store,
             reporter,
+            warnings: Warnings::Show,
             tool: request.tool,
             present: request.present,
             effect: request.effect,
@@ -251,7 +253,7 @@ impl<'p> Packages<'p> {
 
     /// A repair can hide an attack, so it is reported.
     pub(super) fn warn_of_repair(&self, label: &str) {
-        self.reporter.warning(&format!(
+        self.warnings.log(&format!(
             "repaired the files that lead clients to {label}; clients may have received something else"
         ));
     }
@@ -332,7 +334,7 @@ impl<'p> Packages<'p> {
 
     fn tell_fit(&self, fit: FarSideFit, label: &str) {
         if fit == FarSideFit::Refused {
-            self.reporter.warning(&format!(
+            self.warnings.log(&format!(
                 "{label} contains links, which the mirror replaces with files; its module lock will reject it on the far side"
             ));
         }
@@ -379,7 +381,7 @@ impl<'p> Packages<'p> {
         let pack = move || pack(&source, &place, limits);
         let (archive, file, left_out) = on_blocking_pool(pack).await?;
         for name in left_out {
-            self.reporter.warning(&format!(
+            self.warnings.log(&format!(
                 "{}: skipped the link `{name}`, which points outside the module",
                 label(addr, version)
             ));

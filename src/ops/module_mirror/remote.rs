@@ -330,13 +330,13 @@ impl Packages<'_> {
             self.warn_of_repair(&format!("`{}`", masked_url(&part.source.url)));
         }
         for tag in &update.moved_tags {
-            self.reporter.warning(&format!(
+            self.warnings.log(&format!(
                 "the tag `{tag}` was moved in `{}`; the mirror keeps the old one",
                 masked_url(&part.source.url)
             ));
         }
         for name in &update.conflicts {
-            self.reporter.warning(&format!(
+            self.warnings.log(&format!(
                 "`{name}` in `{}` conflicts with a branch, tag or commit in the mirror, which keeps what it has",
                 masked_url(&part.source.url)
             ));
@@ -366,14 +366,14 @@ impl Packages<'_> {
             return Ok(());
         }
         if source.depth.is_some() {
-            self.reporter.warning(&format!(
+            self.warnings.log(&format!(
                 "{label} requests a shallow clone (`depth`), which a plain web server does not support; remove `depth` for the far side"
             ));
         }
         let asked = Asked::of_repository(&source.url_with_user())?;
         let far = source.public_url();
         if far.is_none() {
-            self.reporter.warning(&format!(
+            self.warnings.log(&format!(
                 "{label} has a user or password in its URL, which is not written to `client/gitconfig`, so the far side will not find its repository in the mirror"
             ));
         }
@@ -407,7 +407,7 @@ impl Packages<'_> {
             GotModule::Link(there) => there,
         };
         expected.check(&dir, &identity).await?;
-        self.reporter.warning(&format!("{label} {reason}"));
+        self.warnings.log(&format!("{label} {reason}"));
         Ok(whole(dir, Action::Skipped, Some(identity)))
     }
 }

@@ -147,7 +147,7 @@ impl Packages<'_> {
     ) {
         let taken_over = elsewhere.get(addr);
         for warning in decision.warnings(&self.store.root(), addr, taken_over, unproved) {
-            self.reporter.warning(&self.effect.announced(&warning));
+            self.warnings.log(&self.effect.announced(&warning));
         }
     }
 }

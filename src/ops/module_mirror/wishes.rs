@@ -1,11 +1,13 @@
 //! The providers that mirrored modules require, which are mirrored, too, and which `prune` keeps.
 
+use super::MirrorModulesRequest;
+use super::mirror::mirror_with;
 use super::mirror_tree::{MirrorTree, Start};
-use super::{MirrorModulesRequest, mirror_modules};
+use super::packages::Packages;
 use crate::http::SpecifiedBy;
 use crate::ops::mirror::wishes::wishes_of_required;
 use crate::ops::roots::requirements::{Completeness, requirements_of_tree};
-use crate::ops::{ModuleOrigins, ModuleOutcome, OpError, Reporter, SilentReporter, Wish};
+use crate::ops::{ModuleOrigins, ModuleOutcome, OpError, SilentReporter, Warnings, Wish};
 use crate::store::MirrorStore;
 
 /// The results for the modules.
@@ -21,11 +23,10 @@ pub struct MirroredModules {
 pub fn wishes_of_modules(
     modules: MirroredModules,
     request: &MirrorModulesRequest,
-    reporter: &dyn Reporter,
 ) -> (Vec<Wish>, Vec<ModuleOutcome>, Vec<OpError>) {
     let (mut wishes, mut failures) = (Vec::new(), modules.failures);
     for tree in modules.trees {
-        match wishes_of_tree(tree, request, reporter, &mut failures) {
+        match wishes_of_tree(tree, request, &mut failures) {
             Ok(of_trip) => wishes.extend(of_trip),
             Err(error) => failures.push(error),
         }
@@ -38,28 +39,29 @@ pub fn wishes_of_modules(
 pub async fn wishes_in_mirror(
     store: &MirrorStore,
     request: &MirrorModulesRequest,
-    reporter: &dyn Reporter,
 ) -> Option<Vec<Wish>> {
     let origins = ModuleOrigins::offline(request.tool);
     // Whatever is missing is reported by the caller.
-    let modules = mirror_modules(&origins, store, &SilentReporter, request).await;
+    let mut packages = Packages::new(&origins, store, &SilentReporter, request);
+    packages.warnings = Warnings::Hide;
+    let modules = mirror_with(packages, request).await;
     let is_whole = modules.trees.iter().all(|tree| tree.completeness == Completeness::Whole);
-    let (wishes, _, failures) = wishes_of_modules(modules, request, reporter);
+    let (wishes, _, failures) = wishes_of_modules(modules, request);
     (is_whole && failures.is_empty()).then_some(wishes)
 }
 
 fn wishes_of_tree(
     mut tree: MirrorTree,
     request: &MirrorModulesRequest,
-    reporter: &dyn Reporter,
     failures: &mut Vec<OpError>,
 ) -> Result<Vec<Wish>, OpError> {
     tree.name_failures();
     match tree.start {
         Start::Root(root) => {
-            let mut required = requirements_of_tree(tree.walk, tree.completeness, &root, reporter)?;
+            let mut required =
+                requirements_of_tree(tree.walk, tree.completeness, &root, Warnings::Show)?;
             failures.append(&mut required.failures);
-            wishes_of_required(required, &root, request.options, reporter)
+            wishes_of_required(required, &root, request.options)
         }
         Start::Version(module, version) => {
             let required = tree.walk.requirements();

@@ -9,7 +9,6 @@ use std::path::Path;
 use crate::address::{RemoteModule, query_pairs, split_query};
 use crate::disk::{self, RootedPath};
 use crate::document::PackageIdentity;
-use crate::ops::Reporter;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::modules::packages::PackageOrigin;
 use crate::ops::packages::cached::usable;
@@ -19,14 +18,13 @@ use crate::secret::{RedactedUrl, without_known_secrets};
 use crate::source::{GitSource, ModuleFetchError, ModuleGetter};
 use crate::store::{ModuleCache, ModuleKey, PackageCache, StoreError};
 
-pub(in crate::ops) struct CachedModules<'c> {
+pub(in crate::ops) struct CachedModules {
     cache: Option<ModuleCache>,
-    reporter: &'c dyn Reporter,
 }
 
-impl<'c> CachedModules<'c> {
-    pub(in crate::ops) fn new(cache: Option<&PackageCache>, reporter: &'c dyn Reporter) -> Self {
-        Self { cache: cache.map(PackageCache::modules), reporter }
+impl CachedModules {
+    pub(in crate::ops) fn new(cache: Option<&PackageCache>) -> Self {
+        Self { cache: cache.map(PackageCache::modules) }
     }
 
     /// If the cache has the `expected` package, puts it into the new directory `dest` and returns
@@ -94,7 +92,7 @@ impl<'c> CachedModules<'c> {
 
     fn usable<T>(&self, result: Result<T, StoreError>) -> Option<T> {
         // All errors of this part of the cache are disk errors.
-        usable(result, self.reporter).ok().flatten()
+        usable(result).ok().flatten()
     }
 }
 

@@ -68,7 +68,7 @@ impl<'i> ModuleInstaller<'i> {
         fetcher: &'i Fetcher<'_>,
     ) -> Self {
         let reporter = fetcher.reporter;
-        Self { packages: ModulePackages::new(origins, fetcher.cache, reporter), jobs, reporter }
+        Self { packages: ModulePackages::new(origins, fetcher.cache), jobs, reporter }
     }
 
     pub(in crate::ops) fn origins(&self) -> &'i ModuleOrigins {

@@ -17,7 +17,7 @@ use crate::ops::modules::mismatch::{Received, check_directory, check_package};
 use crate::ops::modules::origins::ModulePackage;
 use crate::ops::modules::put::{copy, put};
 use crate::ops::modules::releases::{OfflineVersions, cached_release, note_release};
-use crate::ops::{ModuleInstallError, ModuleOrigins, Reporter};
+use crate::ops::{ModuleInstallError, ModuleOrigins};
 use crate::package::check_placeable;
 use crate::registry::{DirectArchive, NamedModule};
 use crate::source::{GotModule, Subdir};
@@ -73,21 +73,17 @@ pub(in crate::ops) struct Obtained {
 pub(in crate::ops) struct ModulePackages<'g> {
     origins: &'g ModuleOrigins,
     releases: Option<ModuleReleases>,
-    cached: CachedModules<'g>,
+    cached: CachedModules,
     /// The first use in each modules directory, by name.
     uses: SyncMutex<BTreeMap<String, Uses>>,
 }
 
 impl<'g> ModulePackages<'g> {
-    pub(in crate::ops) fn new(
-        origins: &'g ModuleOrigins,
-        cache: Option<&PackageCache>,
-        reporter: &'g dyn Reporter,
-    ) -> Self {
+    pub(in crate::ops) fn new(origins: &'g ModuleOrigins, cache: Option<&PackageCache>) -> Self {
         Self {
             origins,
             releases: cache.map(PackageCache::module_releases),
-            cached: CachedModules::new(cache, reporter),
+            cached: CachedModules::new(cache),
             uses: SyncMutex::default(),
         }
     }

@@ -65,7 +65,7 @@ async fn install(
     fetcher: &Fetcher<'_>,
     request: &InstallModuleRequest,
 ) -> Result<Option<ModuleVersion>, ModuleInstallError> {
-    let packages = ModulePackages::new(origins, fetcher.cache, fetcher.reporter);
+    let packages = ModulePackages::new(origins, fetcher.cache);
     let call = OpenCall::of_command_line(0, request.module.clone(), request.constraints.clone());
     let resolved = origins.resolve(Wanted::of(call, None), packages.offline_versions()).await;
     let resolved = resolved.map_err(|(_, error)| error)?;

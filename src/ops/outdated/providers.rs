@@ -20,7 +20,7 @@ use crate::ops::roots::lock_file::{adopted, read_locks};
 use crate::ops::roots::requirements::requirements_and_calls;
 use crate::ops::spans::provider_span;
 use crate::ops::versions::tell_oddities;
-use crate::ops::{OpError, OutdatedModule, Reporter, SourcedRoot};
+use crate::ops::{OpError, OutdatedModule, SourcedRoot, Warnings};
 use crate::source::Source;
 use crate::version::{Latest, Prereleases, Version, VersionConstraints};
 
@@ -166,15 +166,11 @@ enum Answer {
 
 /// Compares the locked and installed versions in `roots` with those in their sources. There is one
 /// question for each provider and module, and up to `jobs` are asked at once.
-pub async fn outdated(
-    roots: &[SourcedRoot<'_>],
-    jobs: usize,
-    reporter: &dyn Reporter,
-) -> OutdatedReport {
+pub async fn outdated(roots: &[SourcedRoot<'_>], jobs: usize) -> OutdatedReport {
     let mut report = OutdatedReport::default();
     let mut questions = Questions::default();
     for root in roots {
-        let failures = questions.add(root, reporter);
+        let failures = questions.add(root);
         let failures = failures.unwrap_or_else(|error| vec![error]).into_iter();
         let failures = failures.map(|error| error.in_root("read", root.name.as_deref()));
         report.failures.extend(failures);
@@ -183,7 +179,7 @@ pub async fn outdated(
     report.not_installed = not_installed;
     let providers = providers.into_values().map(|question| {
         let span = provider_span(&question.addr);
-        let answer = ask(question, reporter).instrument(span);
+        let answer = ask(question).instrument(span);
         answer.map(|rows| rows.map(Answer::Provider)).left_future()
     });
     let modules = modules.into_values().map(|question| {
@@ -206,19 +202,15 @@ pub async fn outdated(
 
 impl<'s> Questions<'s> {
     /// Adds the questions for `root`. Returns the module calls that cannot be followed.
-    fn add(
-        &mut self,
-        root: &SourcedRoot<'s>,
-        reporter: &dyn Reporter,
-    ) -> Result<Vec<OpError>, OpError> {
-        let (all, called) = requirements_and_calls(&root.module, reporter)?;
+    fn add(&mut self, root: &SourcedRoot<'s>) -> Result<Vec<OpError>, OpError> {
+        let (all, called) = requirements_and_calls(&root.module)?;
         self.not_installed += all.not_installed.len();
         root.modules.note_hosts_of_others(&all.hosts_of_others);
         for module in &called {
             root.modules.note_call(&module.call);
         }
         let tool = root.module.tool;
-        for (addr, required) in required(root, all.requirements, reporter)? {
+        for (addr, required) in required(root, all.requirements)? {
             let question = self.providers.entry((tool, addr.clone()));
             let new = || Question { addr, source: root.source, askers: Vec::new() };
             question.or_insert_with(new).askers.push(required);
@@ -234,7 +226,7 @@ impl<'s> Questions<'s> {
     }
 }
 
-async fn ask(question: Question<'_>, reporter: &dyn Reporter) -> Result<Vec<OutdatedRow>, OpError> {
+async fn ask(question: Question<'_>) -> Result<Vec<OutdatedRow>, OpError> {
     let addr = &question.addr;
     let answer: Arc<AvailableVersions> = match question.source.available_versions(addr).await {
         Ok(answer) => answer,
@@ -243,11 +235,11 @@ async fn ask(question: Question<'_>, reporter: &dyn Reporter) -> Result<Vec<Outd
             return Err(OpError::Versions { addr, source });
         }
     };
-    tell_oddities(addr, &answer, reporter);
+    tell_oddities(addr, &answer);
     let rules = &question.source.policy().rules;
     for locked in question.askers.iter().filter_map(|asker| asker.locked.as_ref()) {
         if let Err(denied) = rules.check_provider(addr, locked) {
-            reporter.warning(&denied.to_string());
+            tracing::warn!("{denied}");
         }
     }
     let mut rows = Vec::new();
@@ -263,11 +255,10 @@ async fn ask(question: Question<'_>, reporter: &dyn Reporter) -> Result<Vec<Outd
 fn required(
     root: &SourcedRoot<'_>,
     requirements: BTreeMap<ProviderAddr, VersionConstraints>,
-    reporter: &dyn Reporter,
 ) -> Result<RequiredOf, OpError> {
     let module = &root.module;
     let locks = read_locks(module)?;
-    let locks = adopted(locks, module.tool, reporter);
+    let locks = adopted(locks, module.tool, Warnings::Show);
     let required = requirements.into_iter().map(|(addr, constraints)| {
         let locked = locks.providers.get(&addr).map(|lock| lock.version.clone());
         let root = root.name.clone();

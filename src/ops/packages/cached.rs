@@ -23,15 +23,12 @@ pub(in crate::ops) async fn locked_entry(
         move || cache.try_entry(digest)
     };
     let tell = || reporter.note(&format!("waiting for another process that is downloading {id}"));
-    Ok(usable(when_free(look, tell).await, reporter)?.map(Arc::new))
+    Ok(usable(when_free(look, tell).await)?.map(Arc::new))
 }
 
 /// The result of work in the cache. If the cache's disk fails, this prints a warning and returns
 /// `None`, and the package is obtained without the cache. A read-only cache needs no warning.
-pub(in crate::ops) fn usable<T>(
-    result: Result<T, StoreError>,
-    reporter: &dyn Reporter,
-) -> Result<Option<T>, StoreError> {
+pub(in crate::ops) fn usable<T>(result: Result<T, StoreError>) -> Result<Option<T>, StoreError> {
     match result {
         Ok(value) => Ok(Some(value)),
         Err(StoreError::Disk(error)) if error.is_forbidden() => {
@@ -39,7 +36,7 @@ pub(in crate::ops) fn usable<T>(
             Ok(None)
         }
         Err(error) if error.is_about_disk() => {
-            warn("package cache", &error, reporter);
+            warn("package cache", &error);
             Ok(None)
         }
         Err(error) => Err(error),
@@ -47,7 +44,7 @@ pub(in crate::ops) fn usable<T>(
 }
 
 /// Warns that a cache is not used for a package.
-pub(in crate::ops) fn warn(cache: &str, error: &dyn std::error::Error, reporter: &dyn Reporter) {
+pub(in crate::ops) fn warn(cache: &str, error: &dyn std::error::Error) {
     let text = with_causes(error);
-    reporter.warning(&format!("going on without the {cache}: {text}"));
+    tracing::warn!("going on without the {cache}: {text}");
 }

@@ -188,7 +188,7 @@ impl Fetcher<'_> {
             && self.expired_keys == ExpiredKeys::Warn
         {
             let text = format!("{id} is signed by key `{key_id}`, which has expired");
-            self.reporter.warning(&text);
+            tracing::warn!("{text}");
         }
         Ok(())
     }
@@ -229,7 +229,7 @@ impl Fetcher<'_> {
             let entry = Arc::clone(&entry);
             move || entry.archive()
         });
-        let Some(archive) = usable(cached.await, self.reporter)?.flatten() else {
+        let Some(archive) = usable(cached.await)?.flatten() else {
             return Ok(None);
         };
         let file = if self.is_for_others() {
@@ -243,7 +243,7 @@ impl Fetcher<'_> {
             on_blocking_pool(move || (archive.copied_into(&file, scrutiny), file, entry)).await;
         let copied = match copied {
             Err(error) if error.path == file.path() => return Err(error.into()),
-            copied => usable(copied.map_err(StoreError::from), self.reporter)?,
+            copied => usable(copied.map_err(StoreError::from))?,
         };
         Ok(copied.flatten().map(|archive| {
             tracing::info!("copied {} from the package cache", meta.id);

@@ -63,7 +63,7 @@ impl Obtainer<'_> {
         }
         let (ask, id) = (cache.clone(), id.clone());
         let candidates = on_blocking_pool(move || ask.candidates(&id)).await;
-        Ok(usable(candidates, self.fetcher.reporter)?.unwrap_or_default())
+        Ok(usable(candidates)?.unwrap_or_default())
     }
 
     /// The package from the cache, if the hashes in the lock file prove it.
@@ -84,7 +84,7 @@ impl Obtainer<'_> {
             let Some(entry) = entry else { continue };
             let (id, locked, ask) = (id.clone(), locked.to_vec(), Arc::clone(&entry));
             let recalled = on_blocking_pool(move || ask.recall(&id, &locked)).await;
-            let recalled = usable(recalled, self.fetcher.reporter)?.flatten();
+            let recalled = usable(recalled)?.flatten();
             let may_be = |(package, published): &(VerifiedPackage, Published)| {
                 self.may_be_remembered(package, &published.voucher)
             };
@@ -131,7 +131,7 @@ impl Obtainer<'_> {
         };
         let ask = Arc::clone(&entry);
         let archive = on_blocking_pool(move || ask.archive()).await;
-        match usable(archive, reporter)? {
+        match usable(archive)? {
             Some(Some(archive)) => {
                 let package = archive.authenticate(&meta.id, meta.expectation())?;
                 self.fetcher.require(&package)?;
@@ -162,7 +162,7 @@ impl Obtainer<'_> {
         let (cache, digest) = (cache.clone(), fetched.package.digest());
         let archive = fetched.package.path().to_owned();
         let lent = on_blocking_pool(move || cache.lend(digest, &archive)).await;
-        usable(lent, self.fetcher.reporter)?;
+        usable(lent)?;
         Ok(Obtained::fetched(meta, fetched, None))
     }
 
@@ -177,7 +177,7 @@ impl Obtainer<'_> {
     ) -> Result<Obtained, PackageFailure> {
         let reporter = self.fetcher.reporter;
         let file = new_file(meta, &cache.new_archive()).map_err(StoreError::from);
-        let Some(file) = usable(file, reporter)? else {
+        let Some(file) = usable(file)? else {
             return self.fetch_beside(meta, target, slot).await;
         };
         match self.fetcher.fetch_into(meta, file, slot, self.contents).await {
@@ -186,7 +186,7 @@ impl Obtainer<'_> {
                 Ok(Obtained::fetched(meta, fetched, entry))
             }
             Err(failure) if failure.is_about_disk() => {
-                warn("package cache", &failure, reporter);
+                warn("package cache", &failure);
                 reporter.restarted(&meta.id);
                 self.fetch_beside(meta, target, slot).await
             }

@@ -17,7 +17,7 @@ use crate::ops::roots::lock_file::{adopted, read_locks_with};
 use crate::ops::roots::selection::{Question, locked_version, select_versions};
 use crate::ops::{
     Action, LockedVersions, ModuleOutcome, OpError, PackageOutcome, Reporter, RootRequirements,
-    SourcedRoot, Summary,
+    SourcedRoot, Summary, Warnings,
 };
 use crate::version::{Version, VersionConstraints};
 
@@ -111,7 +111,7 @@ impl<'r> RootAccount<'r> {
             OddConstraints::Refuse
         };
         let on_disk = read_locks_with(&root.module, odd)?;
-        let old = adopted(on_disk.clone(), tool, terms.reporter);
+        let old = adopted(on_disk.clone(), tool, Warnings::Show);
         for (addr, lock) in old.providers.iter().filter(|_| root.module.is_own) {
             root.source.policy().note_locked(addr, &lock.version, &lock.hashes);
         }
@@ -346,15 +346,12 @@ fn of_root(modules: Summary, verb: &'static str, root: Option<&str>) -> Summary 
 }
 
 /// Warns once if any lock file lacks platforms that it had.
-pub(in crate::ops) fn warn_of_lost_platforms(
-    accounts: &[&RootAccount<'_>],
-    reporter: &dyn Reporter,
-) {
+pub(in crate::ops) fn warn_of_lost_platforms(accounts: &[&RootAccount<'_>]) {
     if accounts.iter().any(|account| account.results.borrow().has_lost_platforms) {
         let text = "hashes for other platforms were removed with the old versions; run `provender lock --platform OS_ARCH` to add them";
         let is_tree = accounts.iter().any(|account| account.root.name.is_some());
         let text = if is_tree { for_all_roots(text) } else { text.to_owned() };
-        reporter.warning(&text);
+        tracing::warn!("{text}");
     }
 }
 
@@ -362,12 +359,11 @@ pub(in crate::ops) fn warn_of_lost_platforms(
 pub(in crate::ops) async fn select_all(
     accounts: &[&RootAccount<'_>],
     jobs: usize,
-    reporter: &dyn Reporter,
 ) -> Vec<(usize, ProviderAddr, Version)> {
     let questions = accounts.iter().enumerate();
     let questions = questions.flat_map(|(number, account)| account.questions(number));
     let mut chosen = Vec::new();
-    for ((number, addr), version) in select_versions(questions, jobs, reporter).await {
+    for ((number, addr), version) in select_versions(questions, jobs).await {
         match version {
             Ok(version) => chosen.push((number, addr.clone(), version)),
             Err(error) => accounts[number].fail(error),

@@ -8,7 +8,7 @@ use crate::disk::{self, Boundary, DiskError, RootedPath};
 use crate::document::lock_file::{OddConstraints, OtherBlocks};
 use crate::document::{LOCK_FILE_NAME, Locks};
 use crate::ops::lock_text::LockText;
-use crate::ops::{Effect, OpError, Reporter};
+use crate::ops::{Effect, OpError, Warnings};
 
 /// Reads the lock file of a root module. A missing file means no locks.
 pub(in crate::ops) fn read_locks(root: &RootModule) -> Result<Locks, OpError> {
@@ -58,10 +58,10 @@ fn read(
 
 /// The locks that `tool` uses. OpenTofu adopts locks for `registry.terraform.io/hashicorp` for its
 /// own registry, without hashes (facts/providers 5.12).
-pub(in crate::ops) fn adopted(mut locks: Locks, tool: Tool, reporter: &dyn Reporter) -> Locks {
+pub(in crate::ops) fn adopted(mut locks: Locks, tool: Tool, warnings: Warnings) -> Locks {
     if tool == Tool::Tofu {
         for lock in locks.adopt_terraform_locks() {
-            reporter.warning(&format!(
+            warnings.log(&format!(
                 "the version locked for `{}` is also used for `{}`",
                 lock.from, lock.to
             ));

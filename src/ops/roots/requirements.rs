@@ -20,7 +20,7 @@ use crate::document::LOCK_FILE_NAME;
 use crate::ops::modules::install::start_walk;
 use crate::ops::modules::place::ModulesPlace;
 use crate::ops::roots::lock_file::{adopted, read_locks};
-use crate::ops::{OpError, Reporter, SilentReporter};
+use crate::ops::{OpError, Warnings};
 use crate::version::{ModuleVersion, VersionConstraints};
 
 #[derive(Debug)]
@@ -57,25 +57,25 @@ impl RootRequirements {
 /// Reads the requirements of `root`, including those of installed modules.
 pub fn root_requirements(
     root: &RootModule,
-    reporter: &dyn Reporter,
+    warnings: Warnings,
 ) -> Result<RootRequirements, OpError> {
     let InstalledTree { walk, not_installed, .. } = InstalledTree::walk(root)?;
-    let required = requirements_of_tree(walk, completeness(&not_installed), root, reporter)?;
+    let required = requirements_of_tree(walk, completeness(&not_installed), root, warnings)?;
     Ok(RootRequirements { not_installed, ..required })
 }
 
 /// Like [`root_requirements`], but without the state.
 pub(in crate::ops) fn configuration_requirements(
     root: &RootModule,
-    reporter: &dyn Reporter,
 ) -> Result<RootRequirements, OpError> {
-    Ok(requirements_and_calls(root, reporter)?.0)
+    Ok(requirements_and_calls(root)?.0)
 }
 
 /// Whether the configuration of `root` requires any provider, which means that it needs a lock
 /// file.
 pub fn requires_providers(root: &RootModule) -> Result<bool, OpError> {
-    let required = configuration_requirements(root, &SilentReporter)?;
+    let InstalledTree { walk, not_installed, .. } = InstalledTree::walk(root)?;
+    let required = requirements_of_calls(walk, completeness(&not_installed), root, Warnings::Hide)?;
     Ok(!required.requirements.is_empty())
 }
 
@@ -87,10 +87,9 @@ pub(in crate::ops) fn own_hosts(root: &RootModule) -> Result<BTreeSet<Hostname>,
 /// Like [`configuration_requirements`], and returns the calls of modules that are not local.
 pub(in crate::ops) fn requirements_and_calls(
     root: &RootModule,
-    reporter: &dyn Reporter,
 ) -> Result<(RootRequirements, Vec<CalledModule>), OpError> {
     let InstalledTree { walk, not_installed, calls } = InstalledTree::walk(root)?;
-    let required = requirements_of_calls(walk, completeness(&not_installed), root, reporter)?;
+    let required = requirements_of_calls(walk, completeness(&not_installed), root, Warnings::Show)?;
     Ok((RootRequirements { not_installed, ..required }, calls))
 }
 
@@ -151,16 +150,16 @@ pub(in crate::ops) fn requirements_of_tree(
     walk: ModuleWalk,
     completeness: Completeness,
     root: &RootModule,
-    reporter: &dyn Reporter,
+    warnings: Warnings,
 ) -> Result<RootRequirements, OpError> {
     let root_scan = walk.modules.get("").map(|root| &root.scan);
     let place = root_scan.and_then(|scan| scan.declared.state.clone());
-    let mut required = requirements_of_calls(walk, completeness, root, reporter)?;
+    let mut required = requirements_of_calls(walk, completeness, root, warnings)?;
     if place == Some(StatePlace::Unknown) {
-        reporter.warning("the path of the local backend is not a plain string, so the providers in its state are unknown");
+        warnings.log("the path of the local backend is not a plain string, so the providers in its state are unknown");
     }
     for state in state_files(root, place.as_ref())? {
-        add_state(&mut required, state, root, reporter)?;
+        add_state(&mut required, state, root, warnings)?;
     }
     allow_locked_prereleases(&mut required, root)?;
     Ok(required)
@@ -175,7 +174,7 @@ fn allow_locked_prereleases(
     if required.of_state.is_empty() {
         return Ok(());
     }
-    for (addr, lock) in adopted(read_locks(root)?, root.tool, &SilentReporter).providers {
+    for (addr, lock) in adopted(read_locks(root)?, root.tool, Warnings::Hide).providers {
         if lock.version.is_prerelease() && required.of_state.contains(&addr) {
             required.requirements.insert(addr, VersionConstraints::exactly(&lock.version));
         }
@@ -188,7 +187,7 @@ pub(in crate::ops) fn requirements_of_calls(
     walk: ModuleWalk,
     completeness: Completeness,
     root: &RootModule,
-    reporter: &dyn Reporter,
+    warnings: Warnings,
 ) -> Result<RootRequirements, OpError> {
     let mut required = RootRequirements {
         requirements: walk.requirements(),
@@ -203,7 +202,7 @@ pub(in crate::ops) fn requirements_of_calls(
     let hosts = required.requirements.keys().map(ProviderAddr::hostname);
     let assumption = hosts.into_iter().find_map(|host| root.choice().assumption(host));
     if let Some(text) = assumption {
-        reporter.warning(&text);
+        warnings.log(&text);
     }
     for failure in walk.failures {
         if let ModuleProblem::Scan(error) = failure.problem {
@@ -225,7 +224,7 @@ fn add_state(
     required: &mut RootRequirements,
     path: Option<PathBuf>,
     root: &RootModule,
-    reporter: &dyn Reporter,
+    warnings: Warnings,
 ) -> Result<(), OpError> {
     let Some(path) = path else {
         required.is_complete = false;
@@ -233,7 +232,7 @@ fn add_state(
     };
     let state = providers_in_state(&path, &root.repository, root.tool)?;
     for warning in &state.warnings {
-        reporter.warning(warning);
+        warnings.log(warning);
     }
     for addr in state.providers {
         if !required.requirements.contains_key(&addr) {

@@ -13,7 +13,7 @@ use crate::document::ReleaseRules;
 use crate::ops::packages::selection::Candidates;
 use crate::ops::spans::provider_span;
 use crate::ops::versions::tell_oddities;
-use crate::ops::{OpError, Reporter, SourcedRoot};
+use crate::ops::{OpError, SourcedRoot};
 use crate::source::SourceError;
 use crate::version::{Prereleases, Version, VersionConstraints};
 
@@ -67,7 +67,6 @@ pub(in crate::ops) fn locked_version(
 pub(in crate::ops) async fn select_versions<'r>(
     questions: impl Iterator<Item = Question<'r>>,
     jobs: usize,
-    reporter: &dyn Reporter,
 ) -> Selected<'r> {
     let mut selected = Selected::new();
     let mut open: BTreeMap<(Tool, &ProviderAddr), Vec<Question<'r>>> = BTreeMap::new();
@@ -81,7 +80,7 @@ pub(in crate::ops) async fn select_versions<'r>(
         }
     }
     let answers = stream::iter(open)
-        .map(|((_, addr), askers)| ask(addr, askers, reporter).instrument(provider_span(addr)))
+        .map(|((_, addr), askers)| ask(addr, askers).instrument(provider_span(addr)))
         .buffered(jobs)
         .collect::<Vec<_>>()
         .await;
@@ -90,24 +89,20 @@ pub(in crate::ops) async fn select_versions<'r>(
 }
 
 /// Makes one request for all `askers`, which have the same source.
-async fn ask<'r>(
-    addr: &'r ProviderAddr,
-    askers: Vec<Question<'r>>,
-    reporter: &dyn Reporter,
-) -> Selected<'r> {
+async fn ask<'r>(addr: &'r ProviderAddr, askers: Vec<Question<'r>>) -> Selected<'r> {
     let Some(first) = askers.first() else {
         return Selected::new();
     };
     match first.root.source.available_versions(addr).await {
         Ok(answer) => {
-            tell_oddities(addr, &answer, reporter);
+            tell_oddities(addr, &answer);
             let mut selected = Selected::new();
             for asker in askers {
                 let source = asker.root.source;
                 let candidates = Candidates::of(source, addr, &answer, asker.previous);
                 let version = candidates.newest(asker.constraints).await;
                 if let Ok(version) = &version {
-                    warn_of_withdrawal(&asker, version, reporter);
+                    warn_of_withdrawal(&asker, version);
                 }
                 selected.insert((asker.number, addr), version);
             }
@@ -124,7 +119,7 @@ async fn ask<'r>(
 
 /// Warns if a root module goes back to an older release, because the registry withdrew or hid the
 /// newer one.
-fn warn_of_withdrawal(asker: &Question<'_>, chosen: &Version, reporter: &dyn Reporter) {
+fn warn_of_withdrawal(asker: &Question<'_>, chosen: &Version) {
     let rules = &asker.root.source.policy().rules;
     let is_allowed = |it: &&Version| {
         asker.constraints.allows(it, Prereleases::ExactOnly)
@@ -133,10 +128,10 @@ fn warn_of_withdrawal(asker: &Question<'_>, chosen: &Version, reporter: &dyn Rep
     if let Some(previous) = asker.previous.filter(is_allowed)
         && chosen < previous
     {
-        reporter.warning(&format!(
+        tracing::warn!(
             "`{}` is downgraded from {previous} to {chosen}, because the locked version is no longer available",
             asker.addr
-        ));
+        );
     }
 }
 

@@ -139,9 +139,9 @@ async fn delete_damaged(
             Ok::<_, StoreError>(deleted)
         });
         for id in deleted.await? {
-            fetcher.reporter.warning(&format!(
+            tracing::warn!(
                 "deleted the damaged package {id}; the next run of `mirror` that finds it brings it again"
-            ));
+            );
         }
     }
     Ok(())

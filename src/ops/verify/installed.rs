@@ -30,8 +30,8 @@ use crate::ops::verify::lock_file::{LockUnderTest, comparable, listed};
 use crate::ops::verify::modules::verify_modules;
 use crate::ops::verify::published_hashes::hash_package;
 use crate::ops::{
-    Fetcher, Finding, FindingKind, LockSite, OpError, PackageFailure, SilentReporter, SourcedRoot,
-    Subject, Verification, root_requirements,
+    Fetcher, Finding, FindingKind, LockSite, OpError, PackageFailure, SourcedRoot, Subject,
+    Verification, Warnings, root_requirements,
 };
 use crate::package::{DirectoryHashError, h1_of_directory};
 use crate::store::InstallStore;
@@ -128,7 +128,7 @@ struct Needed {
 
 impl Needed {
     fn of_root(root: &SourcedRoot<'_>) -> Self {
-        match root_requirements(&root.module, &SilentReporter) {
+        match root_requirements(&root.module, Warnings::Hide) {
             Ok(required) => Self {
                 is_open: !(required.not_installed.is_empty() && required.failures.is_empty()),
                 providers: (required.requirements.into_keys())
@@ -316,10 +316,11 @@ async fn compare_by_archive(
         Ok(package)
             if package.h1 == *h1 && package.hashes().any(|it| check.lock.hashes.contains(it)) =>
         {
-            fetcher.reporter.warning(&format!(
+            tracing::warn!(
                 "the lock file only has a hash of the archive of {}, and the tools do not start it without that of its files; run `provender lock --platform {}`",
-                check.id, check.id.platform
-            ));
+                check.id,
+                check.id.platform
+            );
             not_executable(check)
         }
         Ok(_) => Some(mismatch),

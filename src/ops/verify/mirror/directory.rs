@@ -77,7 +77,7 @@ pub async fn verify_mirror(
         })
         .buffered(request.jobs);
     while let Some(provider) = providers.next().await {
-        provider.expired.iter().for_each(|text| reporter.warning(text));
+        provider.expired.iter().for_each(|text| tracing::warn!("{text}"));
         provider.withheld.iter().for_each(|text| reporter.note(text));
         findings.extend(provider.findings);
         looked_at.extend(provider.looked_at);
@@ -245,8 +245,8 @@ fn unknown_signers(state: &ProviderState) -> KnownSigners {
 
 fn tell_unknown_signers(unknown: &KnownSigners, reporter: &dyn Reporter) {
     if *unknown != KnownSigners::default() {
-        reporter.warning(
-            "this machine does not know the signing keys of these providers; compare them with a list from another source (`--keys FILE`):",
+        tracing::warn!(
+            "this machine does not know the signing keys of these providers; compare them with a list from another source (`--keys FILE`):"
         );
         for line in unknown.lines() {
             reporter.note(&line);

@@ -66,7 +66,7 @@ pub async fn verify_mirrored(
     if let MirrorPlace::Directory(store) = place {
         for site in &request.locks {
             match missing_modules(&store.modules(), site) {
-                Ok(warning) => warning.iter().for_each(|it| fetcher.reporter.warning(it)),
+                Ok(warning) => warning.iter().for_each(|it| tracing::warn!("{it}")),
                 Err(error) => account.failures.push(error),
             }
         }
