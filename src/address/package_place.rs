@@ -22,6 +22,8 @@ use url::Url;
 
 use super::go_url::unescape;
 
+use crate::failure::{Classification, Classify, ExitCode};
+
 /// The suffix of bare repositories.
 const REPOSITORY_SUFFIX: &str = ".git";
 /// The suffix of archives, which no server maps to another type.
@@ -175,6 +177,12 @@ fn host(url: &Url) -> Result<String, PackagePlaceError> {
 impl fmt::Display for PackagePlace {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.parts.join("/"))
+    }
+}
+
+impl Classify for PackagePlaceError {
+    fn classify(&self) -> Classification {
+        ExitCode::Local.into()
     }
 }
 

@@ -7,12 +7,11 @@ use crate::address::Hostname;
 use crate::auth::HELPER_NAME;
 use crate::commands::auth_parts::AuthParts;
 use crate::commands::context::Context;
-use crate::commands::error::CommandError;
 use crate::commands::login::parse_host;
 use crate::commands::{LoginArgs, LogoutArgs};
 use crate::config::cli_config::helper_place;
 use crate::config::home_dir;
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::{auth_status, auth_token, install_helper};
 use crate::ui::{CredentialsRow, JsonReport, status_lines};
 
@@ -56,10 +55,7 @@ pub enum AuthCommand {
 }
 
 impl AuthArgs {
-    pub(super) async fn run(
-        &self,
-        context: &Context<'_>,
-    ) -> Result<Option<ExitCode>, CommandError> {
+    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         match &self.command {
             AuthCommand::Login(args) => return args.run(context).await,
             AuthCommand::Logout(args) => return args.run(context).await,
@@ -86,7 +82,7 @@ impl AuthArgs {
     }
 }
 
-async fn status(context: &Context<'_>, hosts: &[Hostname]) -> Result<(), CommandError> {
+async fn status(context: &Context<'_>, hosts: &[Hostname]) -> Result<(), Diagnostic> {
     let parts = AuthParts::of(context)?;
     let credentials = parts.credentials();
     let statuses = auth_status(hosts, &credentials, parts.keyring_hosts()?).await;
@@ -101,8 +97,10 @@ async fn status(context: &Context<'_>, hosts: &[Hostname]) -> Result<(), Command
     Ok(())
 }
 
-fn install(context: &Context<'_>, parts: &AuthParts) -> Result<(), CommandError> {
-    let program = std::env::current_exe().map_err(CommandError::OwnPath)?;
+fn install(context: &Context<'_>, parts: &AuthParts) -> Result<(), Diagnostic> {
+    let program = std::env::current_exe().map_err(|error| {
+        ExitCode::Local.error("cannot determine the path of this program").caused_by(&error)
+    })?;
     let home = home_dir(context.environment);
     let place = helper_place(context.tool, context.environment, home.as_deref());
     let place = install_helper(&program, place)?;

@@ -6,11 +6,11 @@ use std::path::PathBuf;
 use crate::address::Hostname;
 use crate::auth::{Credentials, CredentialsHelper, HelperError, KeyringHosts};
 use crate::commands::context::Context;
-use crate::commands::error::CommandError;
 use crate::config::cli_config::{credentials_file, helper_dirs};
 use crate::config::{CliConfig, Environment, home_dir, user_data_dir};
+use crate::failure::Diagnostic;
 use crate::http::Client;
-use crate::ops::{LoginError, LoginParts};
+use crate::ops::LoginParts;
 use crate::registry::DiscoveryClient;
 
 /// The user's credentials settings, and the clients that use them.
@@ -25,7 +25,7 @@ pub(super) struct AuthParts {
 
 impl AuthParts {
     /// Reads the CLI configuration and prints its warnings.
-    pub(super) fn of(context: &Context<'_>) -> Result<Self, CommandError> {
+    pub(super) fn of(context: &Context<'_>) -> Result<Self, Diagnostic> {
         let config = context.cli_config();
         for warning in &config.warnings {
             tracing::warn!("{warning}");
@@ -62,11 +62,11 @@ impl AuthParts {
 
     /// The hosts whose tokens this program keeps in the keyring. Empty unless it is the configured
     /// helper.
-    pub(super) fn keyring_hosts(&self) -> Result<BTreeSet<Hostname>, CommandError> {
+    pub(super) fn keyring_hosts(&self) -> Result<BTreeSet<Hostname>, Diagnostic> {
         let is_helper = matches!(self.helper(), Some(Ok(helper)) if helper.is_this_program());
         let dir = user_data_dir(&self.environment).filter(|_| is_helper);
         let hosts = dir.map(|dir| KeyringHosts::in_dir(&dir).all());
-        Ok(hosts.transpose().map_err(LoginError::from)?.unwrap_or_default())
+        Ok(hosts.transpose()?.unwrap_or_default())
     }
 
     pub(super) fn credentials(&self) -> Credentials {

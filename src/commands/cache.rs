@@ -5,10 +5,9 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 
 use crate::commands::cache_gc::CacheGcArgs;
-use crate::commands::context::Context;
-use crate::commands::error::CommandError;
+use crate::commands::context::{Context, not_a_directory};
 use crate::commands::{cache_info, cache_verify};
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode};
 use crate::store::PackageCache;
 
 #[derive(Debug, Args)]
@@ -36,19 +35,15 @@ pub enum CacheCommand {
 }
 
 impl CacheArgs {
-    pub(super) async fn run(
-        &self,
-        context: &Context<'_>,
-    ) -> Result<Option<ExitCode>, CommandError> {
+    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         let no_cache = || {
             let hint =
                 "remove `--no-cache`, or use `--cache-dir DIR` if there is no home directory";
-            CommandError::usage("there is no package cache", hint)
+            ExitCode::Usage.error("there is no package cache").hint(hint)
         };
         let dir = context.cache.dir().ok_or_else(no_cache)?;
         if dir.exists() && !dir.is_dir() {
-            let dir = dir.to_owned();
-            return Err(CommandError::NoSuchDirectory { dir });
+            return Err(not_a_directory(dir));
         }
         let cache = Cache { dir: dir.to_owned(), packages: context.cache.existing() };
         match &self.command {

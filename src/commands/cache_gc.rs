@@ -6,10 +6,9 @@ use clap::Args;
 
 use crate::commands::cache::Cache;
 use crate::commands::context::Context;
-use crate::commands::error::CommandError;
 use crate::commands::report::report;
 use crate::document::parse_age;
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::{CacheGcOutcome, CacheGcRequest, Effect, collect_cache_garbage};
 use crate::ui::{CacheReport, JsonReport, cache_totals, cached_module_lines, plan_lines};
 
@@ -34,7 +33,7 @@ impl CacheGcArgs {
         &self,
         context: &Context<'_>,
         cache: &Cache,
-    ) -> Result<Option<ExitCode>, CommandError> {
+    ) -> Result<Option<ExitCode>, Diagnostic> {
         let request = CacheGcRequest {
             max_size: self.max_size,
             max_modules: None,

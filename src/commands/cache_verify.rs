@@ -2,8 +2,7 @@
 
 use crate::commands::cache::Cache;
 use crate::commands::context::Context;
-use crate::commands::error::CommandError;
-use crate::failure::{Classify, ExitCode};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::{VerifiedCache, verify_cache};
 use crate::store::CacheContents;
 use crate::ui::{CacheReport, JsonReport, Lines, cache_totals, finding_line};
@@ -11,7 +10,7 @@ use crate::ui::{CacheReport, JsonReport, Lines, cache_totals, finding_line};
 pub(super) async fn run(
     context: &Context<'_>,
     cache: &Cache,
-) -> Result<Option<ExitCode>, CommandError> {
+) -> Result<Option<ExitCode>, Diagnostic> {
     let verified = match &cache.packages {
         Some(packages) => verify_cache(packages, context.jobs).await?,
         None => VerifiedCache { contents: CacheContents::default(), findings: Vec::new() },

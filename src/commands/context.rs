@@ -10,7 +10,6 @@ use crate::address::{DirPattern, Hostname, Platform, ProviderAddr, Tool};
 use crate::auth::Credentials;
 use crate::commands::auth_parts::CredentialsPlaces;
 use crate::commands::cache_of_run::CacheOfRun;
-use crate::commands::error::CommandError;
 use crate::commands::global::ToolName;
 use crate::commands::mirror_place::RemoteTrees;
 use crate::commands::package_sources::{NetworkUse, PackageSources, PackagesFrom};
@@ -24,14 +23,14 @@ use crate::config::{
 };
 use crate::disk::RootedPath;
 use crate::document::{FileNames, KnownSigners};
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode, ResultExt};
 use crate::http::{
     AccessRules, AllowedHosts, Client, ClientIdentity, ClientOptions, Login, NoProxy, Proxies,
     ProxyUrl, Purpose, RetryPolicy, TrustStore,
 };
 use crate::ops::{
-    Fetcher, ModuleOrigins, OfferedModules, OpError, PackageSizes, Reporter, SeenSigners,
-    SignaturePolicy, SignerFiles, SourcedRoot,
+    Fetcher, ModuleOrigins, OfferedModules, PackageSizes, Reporter, SeenSigners, SignaturePolicy,
+    SignerFiles, SourcedRoot,
 };
 use crate::package::{Enforcement, ExpiredKeys, ModuleLimits, Revocations};
 use crate::registry::DiscoveryClient;
@@ -108,13 +107,15 @@ impl<'e> Context<'e> {
         cli: &Cli,
         environment: &'e Environment,
         printer: Printer,
-    ) -> Result<Self, CommandError> {
+    ) -> Result<Self, Diagnostic> {
         let args = &cli.global;
-        let started_in = std::env::current_dir().map_err(CommandError::CurrentDirectory)?;
+        let started_in = std::env::current_dir().map_err(|error| {
+            ExitCode::Local.error("cannot determine the current directory").caused_by(&error)
+        })?;
         let dir =
             args.chdir.as_ref().map_or_else(|| started_in.clone(), |dir| started_in.join(dir));
         if !dir.is_dir() {
-            return Err(CommandError::NoSuchDirectory { dir });
+            return Err(not_a_directory(&dir));
         }
         let named_tools = args.tool.map_or(&[][..], ToolName::tools);
         let named_tool = match named_tools.first() {
@@ -123,10 +124,9 @@ impl<'e> Context<'e> {
         };
         let second_tool = named_tools.get(1).copied();
         if second_tool.is_some() && !matches!(cli.command, Command::Mirror(_)) {
-            return Err(CommandError::usage(
-                "`--tool both` works only with `mirror`",
-                "choose one: `--tool terraform` or `--tool tofu`",
-            ));
+            return Err(ExitCode::Usage
+                .error("`--tool both` works only with `mirror`")
+                .hint("choose one: `--tool terraform` or `--tool tofu`"));
         }
         let project = if cli.command.has_project() {
             Project::read(args, environment, &dir, &started_in)?
@@ -238,14 +238,14 @@ impl<'e> Context<'e> {
     }
 
     /// Parses a provider address from an argument.
-    pub(super) fn provider(&self, text: &str) -> Result<ProviderRequest, CommandError> {
+    pub(super) fn provider(&self, text: &str) -> Result<ProviderRequest, Diagnostic> {
         let request = ProviderRequest::parse(text, self.tool)?;
         self.warn_of_assumption(request.addr.hostname());
         Ok(request)
     }
 
     /// Parses a module address from an argument.
-    pub(super) fn module(&self, text: &str) -> Result<ModuleRequest, CommandError> {
+    pub(super) fn module(&self, text: &str) -> Result<ModuleRequest, Diagnostic> {
         let request = ModuleRequest::parse(text, self.tool)?;
         self.warn_of_assumption(request.addr.hostname());
         Ok(request)
@@ -258,7 +258,7 @@ impl<'e> Context<'e> {
     }
 
     /// Parses platforms. Without any, returns those of the project file, or else the current one.
-    pub(super) fn platforms(&self, texts: &[String]) -> Result<BTreeSet<Platform>, CommandError> {
+    pub(super) fn platforms(&self, texts: &[String]) -> Result<BTreeSet<Platform>, Diagnostic> {
         let of_project = self.project.platforms();
         if texts.is_empty() && !of_project.is_empty() {
             return Ok(of_project);
@@ -297,13 +297,13 @@ impl<'e> Context<'e> {
     }
 
     /// A client for requests that need no passwords.
-    pub(super) fn http(&self) -> Result<Client, CommandError> {
+    pub(super) fn http(&self) -> Result<Client, Diagnostic> {
         self.http_with(Vec::new(), AccessRules::default())
     }
 
-    fn http_with(&self, logins: Vec<Login>, access: AccessRules) -> Result<Client, CommandError> {
+    fn http_with(&self, logins: Vec<Login>, access: AccessRules) -> Result<Client, Diagnostic> {
         let variable = |name| self.environment.non_empty(name);
-        Ok(Client::new(ClientOptions {
+        let client = Client::new(ClientOptions {
             trust_store: TrustStore::new(
                 variable(environment::SSL_CERT_FILE),
                 variable(environment::SSL_CERT_DIR),
@@ -317,7 +317,10 @@ impl<'e> Context<'e> {
             proxies: self.proxies(),
             is_offline: !self.is_online(),
             ..ClientOptions::default()
-        })?)
+        });
+        client
+            .context("cannot set up the HTTP client")
+            .map_err(|it| it.with_exit_code(ExitCode::Local))
     }
 
     /// As in Go, the upper-case variable has precedence, and an invalid value means no proxy.
@@ -391,15 +394,15 @@ impl<'e> Context<'e> {
         &self,
         tool: Tool,
         files: &SignerFiles,
-    ) -> Result<ProofRules, CommandError> {
+    ) -> Result<ProofRules, Diagnostic> {
         let read = |file: &Option<SignerFile>| match file {
             Some(file) => file.read(),
             None => Ok(KnownSigners::default()),
         };
         Ok(ProofRules {
             names: self.names,
-            remembered: read(&files.remembered).map_err(OpError::Store)?,
-            named: read(&files.named).map_err(OpError::Store)?,
+            remembered: read(&files.remembered)?,
+            named: read(&files.named)?,
             cache: self.cache_to_read(),
             expired_keys: self.expired_keys(tool),
             enforcement: self.enforcement(),
@@ -412,7 +415,7 @@ impl<'e> Context<'e> {
     }
 
     /// Reads the CLI configuration, and builds the client and the source of packages.
-    pub(super) fn network(&self, from: PackagesFrom<'_>) -> Result<Network, CommandError> {
+    pub(super) fn network(&self, from: PackagesFrom<'_>) -> Result<Network, Diagnostic> {
         self.network_of(self.tool, from)
     }
 
@@ -422,7 +425,7 @@ impl<'e> Context<'e> {
         purpose: Purpose,
         from: PackagesFrom<'_>,
         keys: Option<&Path>,
-    ) -> Result<Network, CommandError> {
+    ) -> Result<Network, Diagnostic> {
         self.network_from(&self.package_sources_for(self.tool, from, purpose, keys)?, from)
     }
 
@@ -431,7 +434,7 @@ impl<'e> Context<'e> {
         &self,
         tool: Tool,
         from: PackagesFrom<'_>,
-    ) -> Result<Network, CommandError> {
+    ) -> Result<Network, Diagnostic> {
         self.network_from(&self.package_sources_for(tool, from, Purpose::Own, None)?, from)
     }
 
@@ -439,7 +442,7 @@ impl<'e> Context<'e> {
         &self,
         sources: &PackageSources,
         from: PackagesFrom<'_>,
-    ) -> Result<Network, CommandError> {
+    ) -> Result<Network, Diagnostic> {
         // OpenTofu uses `.netrc` for modules, but for providers only to mirror them (facts/providers 2.9).
         let is_mirroring = matches!(from, PackagesFrom::Registries | PackagesFrom::Mirror(..));
         let uses_netrc = sources.tool == Tool::Terraform || is_mirroring;
@@ -496,7 +499,7 @@ impl<'e> Context<'e> {
     pub(super) fn package_sources(
         &self,
         from: PackagesFrom<'_>,
-    ) -> Result<PackageSources, CommandError> {
+    ) -> Result<PackageSources, Diagnostic> {
         self.package_sources_for(self.tool, from, Purpose::Own, None)
     }
 
@@ -506,7 +509,7 @@ impl<'e> Context<'e> {
         from: PackagesFrom<'_>,
         purpose: Purpose,
         keys: Option<&Path>,
-    ) -> Result<PackageSources, CommandError> {
+    ) -> Result<PackageSources, Diagnostic> {
         let mut config = self.cli_config_of(tool);
         if !self.trusts_checkout {
             self.drop_hosts_of_checkout(&mut config);
@@ -650,7 +653,7 @@ fn file_names(args: &GlobalArgs, environment: &Environment) -> FileNames {
 }
 
 /// The values from `--var` and `--var-file`, with paths relative to `dir`.
-fn variables(cli: &Cli, dir: &Path) -> Result<Vec<GivenVariable>, CommandError> {
+fn variables(cli: &Cli, dir: &Path) -> Result<Vec<GivenVariable>, Diagnostic> {
     let located = |given: &GivenVariable| match given {
         GivenVariable::File(file) => {
             let file = dir.join(file);
@@ -674,14 +677,21 @@ fn client_identity(args: &GlobalArgs, dir: &Path) -> Option<ClientIdentity> {
 }
 
 /// Parses platforms. Without any, returns the current one.
-pub(super) fn platforms(texts: &[String]) -> Result<BTreeSet<Platform>, CommandError> {
+pub(super) fn platforms(texts: &[String]) -> Result<BTreeSet<Platform>, Diagnostic> {
     if texts.is_empty() {
         return Ok(BTreeSet::from([Platform::current()]));
     }
     Ok(texts.iter().map(|text| Platform::of_argument(text)).collect::<Result<_, _>>()?)
 }
 
-fn tool_of_environment(environment: &Environment) -> Result<Option<Tool>, CommandError> {
+fn tool_of_environment(environment: &Environment) -> Result<Option<Tool>, Diagnostic> {
     let text = environment.non_empty(environment::PROVENDER_TOOL);
-    Ok(text.map(str::parse).transpose()?)
+    text.map(str::parse::<Tool>)
+        .transpose()
+        .context("invalid value in the environment variable `PROVENDER_TOOL`")
+}
+
+/// The error for an argument that has to name a directory.
+pub(super) fn not_a_directory(path: &Path) -> Diagnostic {
+    ExitCode::Local.error(format!("`{}` is not a directory", path.display()))
 }

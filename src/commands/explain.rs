@@ -5,11 +5,10 @@ use clap::Args;
 use crate::address::{Hostname, Platform};
 use crate::auth::Credentials;
 use crate::commands::context::Context;
-use crate::commands::error::CommandError;
 use crate::commands::package_sources::{NetworkUse, PackageSources, PackagesFrom};
 use crate::commands::report::report_error;
 use crate::config::cli_config::MethodKind;
-use crate::failure::{Classify, ExitCode};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::{ExplainRequest, explain, explain_host};
 use crate::registry::mirror_host;
 use crate::source::{ChainLink, ServingRule};
@@ -34,10 +33,7 @@ struct Asked {
 }
 
 impl ExplainArgs {
-    pub(super) async fn run(
-        &self,
-        context: &Context<'_>,
-    ) -> Result<Option<ExitCode>, CommandError> {
+    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         let request = context.provider(&self.address)?;
         let platform = match &self.platform {
             Some(text) => text.parse()?,
@@ -67,7 +63,7 @@ impl ExplainArgs {
             context.printer.answer(explanation_lines(&report));
             report_error(context, explanation.error.as_ref());
         }
-        Ok(explanation.error.as_ref().map(Classify::exit_code))
+        Ok(explanation.error.as_ref().map(Diagnostic::exit_code))
     }
 }
 

@@ -16,57 +16,15 @@ use crate::address::Hostname;
 use crate::auth::keyring::{self, KeyringError};
 use crate::auth::{KeyringHosts, variable_for};
 use crate::config::{Environment, user_data_dir};
-use crate::disk::DiskError;
 use crate::document::CredentialsResponse;
 use crate::document::oauth::clean;
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::HELPER_PROGRAM;
 use crate::secret::Secret;
 use crate::ui::Printer;
 
 /// Far larger than any credentials object.
 const INPUT_CAP: u64 = 1 << 20;
-
-#[derive(Debug, thiserror::Error)]
-enum HelperCallError {
-    #[error("a credentials helper expects the arguments `get`, `store` or `forget`, and a host")]
-    Usage,
-    #[error("`{text}` is not a host name")]
-    Host { text: String },
-    #[error("cannot read the credentials to store")]
-    Input(#[source] io::Error),
-    #[error("the credentials to store are not a JSON object with a string `token`")]
-    NoToken,
-    #[error("cannot store the member `{name}` of the credentials")]
-    UnknownMember { name: String },
-    #[error("cannot find the user's data directory without a home directory")]
-    NoHome,
-    #[error("cannot get the token for `{host}` from the keyring")]
-    OutOfReach { host: Box<Hostname>, source: KeyringError },
-    #[error(transparent)]
-    Keyring(#[from] KeyringError),
-    #[error(transparent)]
-    Disk(#[from] DiskError),
-}
-
-impl Classify for HelperCallError {
-    fn classify(&self) -> Classification {
-        match self {
-            Self::OutOfReach { host, source } => {
-                let variable = variable_for(host).map(|name| format!("or set `{name}`").into());
-                ExitCode::Local.hints(source.hints().into_iter().chain(variable))
-            }
-            Self::Keyring(error) => error.classify(),
-            Self::Disk(error) => error.classify(),
-            Self::NoHome => ExitCode::Local.hint("set `HOME`"),
-            Self::Usage
-            | Self::Host { .. }
-            | Self::Input(_)
-            | Self::NoToken
-            | Self::UnknownMember { .. } => ExitCode::Local.into(),
-        }
-    }
-}
 
 /// Whether the program was called by the name of the helper, with or without a version suffix.
 pub(super) fn is_helper_call(args: &[OsString]) -> bool {
@@ -84,7 +42,7 @@ pub(super) fn answer(args: &[OsString], printer: &Printer) -> process::ExitCode 
     let (host, verb) = (words.next(), words.next());
     let answered = match (verb.as_deref(), host.as_deref()) {
         (Some(verb), Some(host)) => carry_out(verb, host),
-        (_, _) => Err(HelperCallError::Usage),
+        (_, _) => Err(usage_error()),
     };
     match answered {
         Ok(Some(object)) => printer.reveal(&object),
@@ -98,12 +56,20 @@ pub(super) fn answer(args: &[OsString], printer: &Printer) -> process::ExitCode 
     process::ExitCode::from(u8::from(!is_written))
 }
 
-fn carry_out(verb: &str, host: &str) -> Result<Option<Secret>, HelperCallError> {
+fn usage_error() -> Diagnostic {
+    ExitCode::Local
+        .error("a credentials helper expects the arguments `get`, `store` or `forget`, and a host")
+}
+
+fn carry_out(verb: &str, host: &str) -> Result<Option<Secret>, Diagnostic> {
     if !matches!(verb, "get" | "store" | "forget") {
-        return Err(HelperCallError::Usage);
+        return Err(usage_error());
     }
     let host = parse_host(host)?;
-    let data_dir = user_data_dir(&Environment::of_process()).ok_or(HelperCallError::NoHome)?;
+    let data_dir = user_data_dir(&Environment::of_process()).ok_or_else(|| {
+        let message = "cannot find the user's data directory without a home directory";
+        ExitCode::Local.error(message).hint("set `HOME`")
+    })?;
     let hosts = KeyringHosts::in_dir(&data_dir);
     match verb {
         "get" => {
@@ -125,13 +91,15 @@ fn carry_out(verb: &str, host: &str) -> Result<Option<Secret>, HelperCallError> 
 
 /// The tools call the helper for every host, and stop if it fails. So if the keyring is
 /// unavailable, fail only for hosts whose tokens are in it.
-fn get(host: &Hostname, hosts: &KeyringHosts) -> Result<Option<Secret>, HelperCallError> {
+fn get(host: &Hostname, hosts: &KeyringHosts) -> Result<Option<Secret>, Diagnostic> {
     let token = match keyring::token(host) {
         Ok(token) => token,
         Err(KeyringError::Unavailable(_)) if !hosts.all()?.contains(host) => return Ok(None),
         Err(source @ KeyringError::Unavailable(_)) => {
-            let host = Box::new(host.clone());
-            return Err(HelperCallError::OutOfReach { host, source });
+            let error = Diagnostic::from(source)
+                .context(format!("cannot get the token for `{host}` from the keyring"));
+            let variable = variable_for(host).map(|name| format!("or set `{name}`"));
+            return Err(error.with_exit_code(ExitCode::Local).with_hints(variable));
         }
         Err(error) => return Err(error.into()),
     };
@@ -148,7 +116,7 @@ fn get(host: &Hostname, hosts: &KeyringHosts) -> Result<Option<Secret>, HelperCa
 
 /// Adds the host to the list before storing its token, so that every token in the keyring is
 /// listed.
-fn store(host: &Hostname, token: &Secret, hosts: &KeyringHosts) -> Result<(), HelperCallError> {
+fn store(host: &Hostname, token: &Secret, hosts: &KeyringHosts) -> Result<(), Diagnostic> {
     let is_new = hosts.add(host)?;
     let stored = keyring::store_token(host, token);
     if stored.is_err() && is_new {
@@ -158,29 +126,35 @@ fn store(host: &Hostname, token: &Secret, hosts: &KeyringHosts) -> Result<(), He
 }
 
 /// The tools pass the host name in punycode, which `Hostname` does not accept from users.
-fn parse_host(text: &str) -> Result<Hostname, HelperCallError> {
+fn parse_host(text: &str) -> Result<Hostname, Diagnostic> {
     let parsed = Hostname::lenient_display(text).parse();
-    parsed.map_err(|_| HelperCallError::Host { text: clean(text) })
+    parsed.map_err(|_| ExitCode::Local.error(format!("`{}` is not a host name", clean(text))))
 }
 
 /// Reads all of the input, even if it is unusable, so that the tool does not get a broken pipe.
-fn read_input() -> Result<Vec<u8>, HelperCallError> {
+fn read_input() -> Result<Vec<u8>, Diagnostic> {
     let mut bytes = Vec::new();
     let mut stdin = io::stdin().lock();
     let read = stdin.by_ref().take(INPUT_CAP).read_to_end(&mut bytes);
-    read.map_err(HelperCallError::Input)?;
+    read.map_err(|error| {
+        ExitCode::Local.error("cannot read the credentials to store").caused_by(&error)
+    })?;
     Ok(bytes)
 }
 
-fn token_of(input: &[u8]) -> Result<Secret, HelperCallError> {
-    let value: Value = serde_json::from_slice(input).map_err(|_| HelperCallError::NoToken)?;
-    let members = value.as_object().ok_or(HelperCallError::NoToken)?;
+fn token_of(input: &[u8]) -> Result<Secret, Diagnostic> {
+    let no_token = || {
+        ExitCode::Local
+            .error("the credentials to store are not a JSON object with a string `token`")
+    };
+    let value: Value = serde_json::from_slice(input).map_err(|_| no_token())?;
+    let members = value.as_object().ok_or_else(no_token)?;
     if let Some(name) = members.keys().find(|name| *name != "token") {
-        let name = clean(name);
-        return Err(HelperCallError::UnknownMember { name });
+        let message = format!("cannot store the member `{}` of the credentials", clean(name));
+        return Err(ExitCode::Local.error(message));
     }
     let token = members.get("token").and_then(Value::as_str);
-    token.map(Secret::new).ok_or(HelperCallError::NoToken)
+    token.map(Secret::new).ok_or_else(no_token)
 }
 
 #[cfg(test)]

@@ -7,13 +7,12 @@ use clap::builder::NonEmptyStringValueParser;
 
 use crate::address::Platform;
 use crate::commands::context::{Context, platforms};
-use crate::commands::error::CommandError;
 use crate::commands::install_module::{self, is_module};
 use crate::commands::package_sources::PackagesFrom;
 use crate::commands::report::{report, report_tree};
 use crate::commands::roots::{Purpose, Roots, refuse_directories};
 use crate::commands::{ExcludeArgs, KeyArgs, VariableArgs};
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode, hint};
 use crate::ops::{
     InstallDirRequest, InstallTreeRequest, Kinds, LockMode, TreeSummary, install_into_directory,
     install_tree,
@@ -87,10 +86,7 @@ pub struct InstallArgs {
 }
 
 impl InstallArgs {
-    pub(super) async fn run(
-        &self,
-        context: &Context<'_>,
-    ) -> Result<Option<ExitCode>, CommandError> {
+    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         if self.addresses.is_empty() {
             self.install_roots(context).await
         } else {
@@ -98,7 +94,7 @@ impl InstallArgs {
         }
     }
 
-    async fn install_roots(&self, context: &Context<'_>) -> Result<Option<ExitCode>, CommandError> {
+    async fn install_roots(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         let platform = self.one_platform()?;
         let purpose = Purpose::of_check(self.locked);
         let found =
@@ -133,16 +129,21 @@ impl InstallArgs {
         self.from.as_ref().map_or(usual, |from| PackagesFrom::Mirror(from, LayoutUse::Any))
     }
 
-    fn one_platform(&self) -> Result<Platform, CommandError> {
+    fn one_platform(&self) -> Result<Platform, Diagnostic> {
         let wanted = platforms(&self.platform)?;
         let count = wanted.len();
         let mut wanted = wanted.into_iter();
         match (wanted.next(), wanted.next()) {
             (Some(platform), None) => Ok(platform),
-            (Some(_) | None, _) => Err(CommandError::usage(
-                format!("a root module can only be installed for one platform, got {count}"),
-                "to get packages for several platforms, use `provender mirror --root DIR --to DEST`; to lock their hashes, use `provender lock`",
-            )),
+            (Some(_) | None, _) => Err(ExitCode::Usage
+                .error(format!("a root module can only be installed for one platform, got {count}"))
+                .hint(
+                    hint!(
+                        "to get packages for several platforms, use ",
+                        ["mirror", "--root", "DIR", "--to", "DEST"]
+                    )
+                    .and(hint!("to lock their hashes, use ", ["lock"])),
+                )),
         }
     }
 
@@ -157,7 +158,7 @@ impl InstallArgs {
     async fn install_addresses(
         &self,
         context: &Context<'_>,
-    ) -> Result<Option<ExitCode>, CommandError> {
+    ) -> Result<Option<ExitCode>, Diagnostic> {
         let dir = self.target(context)?;
         if let Some(text) = self.addresses.iter().find(|text| is_module(text)) {
             return self.install_module(context, text, dir).await;
@@ -184,32 +185,33 @@ impl InstallArgs {
         context: &Context<'_>,
         text: &str,
         dir: &Path,
-    ) -> Result<Option<ExitCode>, CommandError> {
+    ) -> Result<Option<ExitCode>, Diagnostic> {
         if self.addresses.len() > 1 {
-            return Err(CommandError::usage(
-                format!("`{text}` is a module, and modules are installed one at a time"),
-                "run `provender install ADDRESS --dir DIR` for each module",
-            ));
+            return Err(ExitCode::Usage
+                .error(format!("`{text}` is a module, and modules are installed one at a time"))
+                .hint(hint!("run ", ["install", "ADDRESS", "--dir", "DIR"], " for each module")));
         }
         if !self.platform.is_empty() {
-            return Err(CommandError::usage(
-                format!("`{text}` is a module, and modules do not depend on the platform"),
-                "remove `--platform`",
-            ));
+            return Err(ExitCode::Usage
+                .error(format!("`{text}` is a module, and modules do not depend on the platform"))
+                .hint("remove `--platform`"));
         }
         install_module::run(context, text, dir).await
     }
 
     /// The target directory. It has no default, because an implied local mirror would hide the
     /// registry from every project on the machine.
-    fn target(&self, context: &Context<'_>) -> Result<&Path, CommandError> {
+    fn target(&self, context: &Context<'_>) -> Result<&Path, Diagnostic> {
         if let Some(dir) = &self.dir {
             return Ok(dir);
         }
         refuse_directories(context, &self.addresses)?;
-        Err(CommandError::usage(
-            format!("`install {}` needs a target directory", self.addresses.join(" ")),
-            "add `--dir DIR`; without an address, `provender install` installs what the root module needs",
-        ))
+        Err(ExitCode::Usage
+            .error(format!("`install {}` needs a target directory", self.addresses.join(" ")))
+            .hint(hint!("add `--dir DIR`").and(hint!(
+                "without an address, ",
+                ["install"],
+                " installs what the root module needs"
+            ))))
     }
 }

@@ -4,11 +4,10 @@ use std::path::Path;
 
 use crate::address::{RegistryModule, clean_path};
 use crate::commands::context::Context;
-use crate::commands::error::CommandError;
 use crate::commands::package_sources::PackagesFrom;
 use crate::commands::report::report;
 use crate::config::ModuleRequest;
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::{InstallModuleRequest, install_module};
 
 /// Whether an argument is a module address, with or without a subdirectory.
@@ -21,7 +20,7 @@ pub(super) async fn run(
     context: &Context<'_>,
     text: &str,
     dir: &Path,
-) -> Result<Option<ExitCode>, CommandError> {
+) -> Result<Option<ExitCode>, Diagnostic> {
     let (address, subdir) = without_subdir(text);
     let request = context.module(&address)?;
     let request = InstallModuleRequest {

@@ -8,9 +8,8 @@ use std::time::Duration;
 use tokio::runtime::Builder;
 use tokio::sync::oneshot;
 
-use crate::commands::error::CommandError;
 use crate::disk::stop_waiting;
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode};
 use crate::process::end_all;
 use crate::ui::restore_terminal;
 
@@ -32,9 +31,7 @@ impl Interruption {
     /// Starts to watch for interruptions, on a separate thread so that neither computations nor a
     /// hanging disk can block it. If the program does not end soon after the first interruption,
     /// calls `last_words` and ends the process. A second signal ends it immediately.
-    pub(super) fn watch(
-        last_words: impl FnOnce(CommandError) + Send + 'static,
-    ) -> io::Result<Self> {
+    pub(super) fn watch(last_words: impl FnOnce(Diagnostic) + Send + 'static) -> io::Result<Self> {
         let (sender, receiver) = oneshot::channel();
         let runtime = Builder::new_current_thread().enable_all().build()?;
         thread::Builder::new().spawn(move || {
@@ -49,16 +46,16 @@ impl Interruption {
                     () = signal() => return,
                     () = tokio::time::sleep(PATIENCE) => {}
                 }
-                say(move || last_words(CommandError::Interrupted));
+                say(move || last_words(interrupted()));
             });
             exit_now();
         })?;
         Ok(Self(receiver))
     }
 
-    pub(super) async fn happened(self) -> CommandError {
+    pub(super) async fn happened(self) -> Diagnostic {
         match self.0.await {
-            Ok(()) => CommandError::Interrupted,
+            Ok(()) => interrupted(),
             Err(_) => std::future::pending().await,
         }
     }
@@ -126,4 +123,9 @@ async fn ignore_unavailable(result: io::Result<()>) {
         tracing::debug!("cannot wait for the interrupt signal: {error}");
         std::future::pending::<()>().await;
     }
+}
+
+fn interrupted() -> Diagnostic {
+    let hint = "finished work is kept; run the command again to continue";
+    ExitCode::Interrupted.error("interrupted").hint(hint)
 }

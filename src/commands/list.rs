@@ -10,10 +10,9 @@ use jiff::tz::Offset;
 
 use crate::commands::ExcludeArgs;
 use crate::commands::context::Context;
-use crate::commands::error::CommandError;
 use crate::commands::roots::{Purpose, below};
 use crate::document::PackageId;
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::{ListedMirror, ListedPackage, PackageOutcome, list_mirror, list_root};
 use crate::store::LastWanted;
 use crate::ui::{JsonReport, Lines, ListedRow, MirroredRow, Table, bytes, listed, verdict_words};
@@ -35,10 +34,7 @@ pub struct ListArgs {
 }
 
 impl ListArgs {
-    pub(super) async fn run(
-        &self,
-        context: &Context<'_>,
-    ) -> Result<Option<ExitCode>, CommandError> {
+    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         if let Some(dir) = &self.mirror {
             let store = context.mirror(dir)?;
             // As a receipt, the list must not have what clients of the mirror do not see.
@@ -63,7 +59,7 @@ impl ListArgs {
         Ok(None)
     }
 
-    async fn rows(&self, context: &Context<'_>) -> Result<Vec<ListedRow>, CommandError> {
+    async fn rows(&self, context: &Context<'_>) -> Result<Vec<ListedRow>, Diagnostic> {
         if !self.recursive {
             let root = context.root_module(context.dir.clone(), context.choice());
             let listed = list_root(&root).await?;

@@ -7,14 +7,13 @@ use clap::builder::NonEmptyStringValueParser;
 
 use crate::address::ProviderAddr;
 use crate::commands::context::Context;
-use crate::commands::error::CommandError;
 use crate::commands::mirror::MissingPlatform;
 use crate::commands::package_sources::PackagesFrom;
 use crate::commands::report::{report, report_tree};
 use crate::commands::roots::{Purpose, Roots, refuse_directories};
 use crate::commands::{ExcludeArgs, KeyArgs, VariableArgs};
 use crate::config::{ModuleRequest, temp_dir};
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode, hint};
 use crate::ops::{Effect, Kinds, LockTreeRequest, LockedVersions, ModuleName, lock_tree};
 use crate::source::LayoutUse;
 
@@ -77,10 +76,7 @@ pub struct LockArgs {
 }
 
 impl LockArgs {
-    pub(super) async fn run(
-        &self,
-        context: &Context<'_>,
-    ) -> Result<Option<ExitCode>, CommandError> {
+    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         refuse_directories(context, &self.addresses)?;
         let platforms = context.platforms(&self.platform)?;
         let from = match &self.from {
@@ -120,16 +116,13 @@ impl LockArgs {
     }
 
     /// Parses the given names. Versions are refused because they come from the configuration.
-    fn named(&self, context: &Context<'_>) -> Result<Named, CommandError> {
+    fn named(&self, context: &Context<'_>) -> Result<Named, Diagnostic> {
         let mut named = Named::default();
         for text in &self.addresses {
             if text.contains('@') {
-                return Err(CommandError::usage(
-                    format!(
+                return Err(ExitCode::Usage.error(format!(
                         "`{text}` has a version, but `lock` takes versions from the configuration"
-                    ),
-                    "remove the version; to change it, edit the constraint in the configuration and run `provender lock --upgrade`",
-                ));
+                    )).hint(hint!("remove the version").and(hint!("to change it, edit the constraint in the configuration and run ", retry["lock", "--upgrade"]))));
             }
             if let Some(call) = ModuleName::of_call(text).filter(|_| self.upgrade) {
                 named.modules.push(call);

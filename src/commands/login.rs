@@ -9,8 +9,7 @@ use clap::builder::RangedU64ValueParser;
 use crate::address::Hostname;
 use crate::commands::auth_parts::AuthParts;
 use crate::commands::context::Context;
-use crate::commands::error::CommandError;
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::{BrowserUse, LoginRequest, TokenFrom, log_in};
 use crate::ui::{CredentialsRow, JsonReport, TerminalDialog, login_lines};
 
@@ -41,10 +40,7 @@ pub(super) fn parse_host(text: &str) -> Result<Hostname, String> {
 }
 
 impl LoginArgs {
-    pub(super) async fn run(
-        &self,
-        context: &Context<'_>,
-    ) -> Result<Option<ExitCode>, CommandError> {
+    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         let parts = AuthParts::of(context)?;
         let from = if self.token_stdin {
             TokenFrom::StandardInput

@@ -5,9 +5,8 @@ use clap::Args;
 use crate::address::Hostname;
 use crate::commands::auth_parts::{AuthParts, CredentialsPlaces};
 use crate::commands::context::Context;
-use crate::commands::error::CommandError;
 use crate::commands::login::parse_host;
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::log_out;
 use crate::ui::{CredentialsRow, JsonReport, logout_lines};
 
@@ -19,10 +18,7 @@ pub struct LogoutArgs {
 }
 
 impl LogoutArgs {
-    pub(super) async fn run(
-        &self,
-        context: &Context<'_>,
-    ) -> Result<Option<ExitCode>, CommandError> {
+    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         let parts = AuthParts::of(context)?;
         let login = parts.login_parts(context);
         let reread = || {

@@ -10,11 +10,10 @@ use clap_mangen::roff::{Roff, bold, roman};
 
 use crate::commands::Cli;
 use crate::commands::context::Context;
-use crate::commands::error::CommandError;
 use crate::commands::manual::{Section, sections};
+use crate::commands::report::unwritten;
 use crate::disk::{self, RootedPath};
-use crate::failure::ExitCode;
-use crate::ops::OpError;
+use crate::failure::{Diagnostic, ExitCode};
 
 #[derive(Debug, Args)]
 pub struct ManArgs {
@@ -31,15 +30,13 @@ pub struct ManPage {
 }
 
 impl ManArgs {
-    pub(super) fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, CommandError> {
-        let pages = man_pages().map_err(CommandError::Unwritten)?;
+    pub(super) fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        let pages = man_pages().map_err(|error| unwritten(&error))?;
         match &self.dir {
             Some(dir) => {
                 let dir = RootedPath::new(context.path(dir));
                 for page in &pages {
-                    let written =
-                        disk::write_atomically(&dir.join(&page.name), page.text.as_bytes());
-                    written.map_err(OpError::Disk)?;
+                    disk::write_atomically(&dir.join(&page.name), page.text.as_bytes())?;
                 }
             }
             None => pages.iter().take(1).for_each(|page| context.printer.document(&page.text)),

@@ -8,8 +8,7 @@ use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueEnum};
 
 use crate::address::Tool;
-use crate::commands::context::Context;
-use crate::commands::error::CommandError;
+use crate::commands::context::{Context, not_a_directory};
 use crate::commands::global::at_least_one;
 use crate::commands::mirror_place::has_files;
 use crate::commands::package_sources::PackagesFrom;
@@ -22,7 +21,7 @@ use crate::config::{
 use crate::disk::RootedPath;
 use crate::document::far_side::FarSideSettings;
 use crate::document::{LOCK_FILE_NAME, MODULE_LOCK_NAME, PROJECT_FILE_NAME, ProjectFile, Receipt};
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode, hint};
 use crate::http::{Purpose, SpecifiedBy};
 use crate::ops::module_mirror::{
     Dependencies, ImportRequest, MirrorModulesRequest, ModuleWish, import_modules, mirror_modules,
@@ -30,9 +29,9 @@ use crate::ops::module_mirror::{
 };
 use crate::ops::{
     Effect, Exceptions, Fetcher, LockedHosts, MirrorNotes, MirrorRequest, MissingPlatformPolicy,
-    NewKeys, OpError, PlatformChoice, SignaturePolicy, SignerFiles, Summary, Wish, WishOptions,
-    mirror, notes_of_mirror, plan_mirror, platforms_of_mirror, wishes_of_lock_file,
-    wishes_of_mirror, wishes_of_requests, wishes_of_root,
+    NewKeys, PlatformChoice, SignaturePolicy, SignerFiles, Summary, Wish, WishOptions, mirror,
+    notes_of_mirror, plan_mirror, platforms_of_mirror, wishes_of_lock_file, wishes_of_mirror,
+    wishes_of_requests, wishes_of_root,
 };
 use crate::source::LayoutUse;
 use crate::store::{MirrorStore, PresentCheck, read_document};
@@ -175,7 +174,7 @@ struct Asked {
     modules: Vec<ModuleWish>,
     roots: Vec<RootModule>,
     /// Failures that do not stop the rest from being mirrored.
-    failures: Vec<OpError>,
+    failures: Vec<Diagnostic>,
 }
 
 impl Asked {
@@ -237,10 +236,7 @@ struct Share<'a> {
 }
 
 impl MirrorArgs {
-    pub(super) async fn run(
-        &self,
-        context: &Context<'_>,
-    ) -> Result<Option<ExitCode>, CommandError> {
+    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         self.check_names(context)?;
         let receipt = self.receipt(context)?;
         let far_side = self.far_side()?;
@@ -262,7 +258,7 @@ impl MirrorArgs {
         } else {
             let reporter = context.reporter();
             let written = write_far_side(&store, far_side, &reporter).await;
-            summary.failures.extend(written.err().map(OpError::Store));
+            summary.failures.extend(written.err().map(Diagnostic::from));
         }
         Ok(report(context, "mirror", &summary))
     }
@@ -274,7 +270,7 @@ impl MirrorArgs {
         &self,
         context: &Context<'_>,
         store: &MirrorStore,
-    ) -> Result<Vec<Wish>, CommandError> {
+    ) -> Result<Vec<Wish>, Diagnostic> {
         if self.names_nothing() && context.project.file().is_none() {
             return Ok(Vec::new());
         }
@@ -294,7 +290,8 @@ impl MirrorArgs {
                 if lock.exists() {
                     let locked = wishes_of_lock_file(&lock, root.tool, LockedHosts::AsLocked)?;
                     wishes.extend(locked);
-                    failures.retain(|failure| !matches!(failure, OpError::ModuleCall(_)));
+                    // They are all about module calls, whose providers the lock file has.
+                    failures.clear();
                 }
                 if let Some(failure) = failures.into_iter().next() {
                     return Err(failure.into());
@@ -318,20 +315,18 @@ impl MirrorArgs {
 
     /// Splits the work by tool, because each tool has its own registry. A root module goes to its
     /// own tool.
-    async fn shares<'a>(
-        &'a self,
-        context: &'a Context<'_>,
-    ) -> Result<Vec<Share<'a>>, CommandError> {
+    async fn shares<'a>(&'a self, context: &'a Context<'_>) -> Result<Vec<Share<'a>>, Diagnostic> {
         let project =
             context.project.file().filter(|_| self.is_recursive() && self.names_nothing());
         let roots: Vec<(PathBuf, ToolChoice)> = if self.is_recursive() {
-            let found =
-                match below(context, roots::Purpose::Work).await {
-                    Err(CommandError::Op(OpError::RootModules(RootModulesError::None {
-                        ..
-                    }))) if project.is_some_and(ProjectFile::has_wishes) => Vec::new(),
-                    found => found?,
-                };
+            let found = match below(context, roots::Purpose::Work).await {
+                Err(RootModulesError::None { .. })
+                    if project.is_some_and(ProjectFile::has_wishes) =>
+                {
+                    Vec::new()
+                }
+                found => found?,
+            };
             found.into_iter().map(|root| (root.dir, root.tool)).collect()
         } else {
             let dirs = self.root.iter().map(|root| context.path(root));
@@ -376,7 +371,7 @@ impl MirrorArgs {
         platforms: &Platforms,
         receipt: &Receipt,
         store: MirrorStore,
-    ) -> Result<Summary, CommandError> {
+    ) -> Result<Summary, Diagnostic> {
         let reporter = context.reporter();
         let mut asked = self.asked(context, share)?;
         let signatures = if self.require_signature {
@@ -394,7 +389,7 @@ impl MirrorArgs {
         let signers = context.signer_files(self.known_keys.as_deref());
         if let (Some(file), Some(_)) = (&signers.named, &self.from) {
             // Only registries add keys, so a missing file is a mistake.
-            file.existing().map_err(OpError::Store)?;
+            file.existing()?;
         }
         let rules = context.proof_rules(context.tool, &signers)?.with_named_alone();
         let rules = match self.from {
@@ -518,7 +513,7 @@ impl MirrorArgs {
     }
 
     /// The mirror of `--from`, if everything in it is wanted.
-    fn whole_mirror(&self, context: &Context<'_>) -> Result<Option<MirrorStore>, CommandError> {
+    fn whole_mirror(&self, context: &Context<'_>) -> Result<Option<MirrorStore>, Diagnostic> {
         let from = self.whole_mirror_name();
         from.map(|from| context.mirror(Path::new(from))).transpose()
     }
@@ -529,51 +524,45 @@ impl MirrorArgs {
     }
 
     /// What `--except` names.
-    fn receipt(&self, context: &Context<'_>) -> Result<Receipt, CommandError> {
+    fn receipt(&self, context: &Context<'_>) -> Result<Receipt, Diagnostic> {
         let Some(path) = &self.except else {
             return Ok(Receipt::default());
         };
         let path = RootedPath::of_file(&context.path(path));
         let name = path.file_name().unwrap_or_default().as_ref();
         let receipt = read_document(&RootedPath::new(path.root()), name, Receipt::parse);
-        let receipt = receipt.map_err(OpError::Store)?;
+        let receipt = receipt?;
         let missing = || {
             let error = ExitCode::Local.error(format!("`{}` does not exist", path.display()));
-            error.hint("create it with `provender list --mirror DIR --json`").into()
+            error.hint(hint!("create it with ", ["list", "--mirror", "DIR", "--json"])).into()
         };
         receipt.ok_or_else(missing)
     }
 
-    fn check_names(&self, context: &Context<'_>) -> Result<(), CommandError> {
+    fn check_names(&self, context: &Context<'_>) -> Result<(), Diagnostic> {
         let is_known = context.project.file().is_some() || self.whole_mirror_name().is_some();
         if !self.names_nothing() || is_known {
             return Ok(());
         }
-        Err(CommandError::usage(
-            "the following required arguments were not provided: <ADDRESS|--root <DIR>...|--recursive|--lock <FILE>...>",
-            format!("name what to mirror, or describe it in `{PROJECT_FILE_NAME}`"),
-        ))
+        Err(ExitCode::Usage.error("the following required arguments were not provided: <ADDRESS|--root <DIR>...|--recursive|--lock <FILE>...>").hint(format!("name what to mirror, or describe it in `{PROJECT_FILE_NAME}`")))
     }
 
-    fn far_side(&self) -> Result<Option<FarSideSettings>, CommandError> {
+    fn far_side(&self) -> Result<Option<FarSideSettings>, Diagnostic> {
         let Some(url) = &self.served_at else {
             return Ok(None);
         };
         let settings = FarSideSettings::of(url, self.served_ca.clone());
         let bad = || {
-            CommandError::usage(
-                format!(
+            ExitCode::Usage.error(format!(
                     "`{url}` cannot be the URL of a mirror; expected the https URL of a directory"
-                ),
-                "use the URL that clients will use, e.g. `https://mirror.example.com/`; `terraform` and `tofu` accept network mirrors only over https",
-            )
+                )).hint("use the URL that clients will use, e.g. `https://mirror.example.com/`; `terraform` and `tofu` accept network mirrors only over https")
         };
         settings.ok_or_else(bad).map(Some)
     }
 
     /// Sorts the arguments into providers, modules and root modules. `--from` supports only
     /// providers.
-    fn asked(&self, context: &Context<'_>, share: &Share<'_>) -> Result<Asked, CommandError> {
+    fn asked(&self, context: &Context<'_>, share: &Share<'_>) -> Result<Asked, Diagnostic> {
         let mut asked = Asked::default();
         let options = self.options();
         let mut requests = Vec::new();
@@ -594,14 +583,11 @@ impl MirrorArgs {
         }
         if let Some(module) = asked.modules.first().filter(|_| self.from.is_some()) {
             let addr = module.request.addr.for_display(context.tool);
-            return Err(CommandError::usage(
-                format!("`--from` works only for providers, and `{addr}` is a module"),
-                "remove `--from` to get modules from their registries, or copy `modules`, `git` and `archives` from the other mirror",
-            ));
+            return Err(ExitCode::Usage.error(format!("`--from` works only for providers, and `{addr}` is a module")).hint("remove `--from` to get modules from their registries, or copy `modules`, `git` and `archives` from the other mirror"));
         }
         for (dir, tool) in &share.roots {
             if !dir.is_dir() {
-                return Err(CommandError::NoSuchDirectory { dir: dir.clone() });
+                return Err(not_a_directory(dir));
             }
             let root = context.root_module(dir.clone(), *tool);
             if self.from.is_some() || self.providers_only {
@@ -622,7 +608,7 @@ impl MirrorArgs {
         Ok(asked)
     }
 
-    async fn platform_choice(&self, context: &Context<'_>) -> Result<Platforms, CommandError> {
+    async fn platform_choice(&self, context: &Context<'_>) -> Result<Platforms, Diagnostic> {
         let if_missing = MissingPlatformPolicy::Error;
         let is_whole = self.platform.is_empty() && self.whole_mirror_name().is_some();
         if is_whole || self.platform.iter().any(|text| text == "all") {
@@ -645,7 +631,7 @@ impl MirrorArgs {
     }
 
     /// With several values, `--root` and `--lock` may have swallowed an address.
-    fn check_paths(&self, context: &Context<'_>) -> Result<(), CommandError> {
+    fn check_paths(&self, context: &Context<'_>) -> Result<(), Diagnostic> {
         let mut paths = self.root.iter().chain(&self.lock);
         if self.root.len() + self.lock.len() < 2 {
             return Ok(());

@@ -10,14 +10,13 @@ use parking_lot::Mutex;
 use crate::address::{OciNameError, Tool};
 use crate::auth::OciLogins;
 use crate::bucket::{Bucket, BucketPlace, BucketPlaceError};
-use crate::commands::context::Context;
-use crate::commands::error::{CommandError, start_of};
+use crate::commands::context::{Context, not_a_directory};
 use crate::config::{
     CliConfig, Environment, Patience, home_dir, temp_dir, variables_of_aws_profile,
 };
 use crate::disk::{DiskError, FileTree, RootedPath, Way};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::http::{Client, RetryPolicy};
-use crate::ops::OpError;
 use crate::registry::OciRegistry;
 use crate::store::{MirrorStore, OciMirrorPlace, OciTree};
 
@@ -47,10 +46,10 @@ impl RemoteTrees {
     }
 
     /// The tree at a URL.
-    pub(super) fn tree(&self, url: &str, http: &Client) -> Result<Arc<dyn FileTree>, CommandError> {
+    pub(super) fn tree(&self, url: &str, http: &Client) -> Result<Arc<dyn FileTree>, Diagnostic> {
         if OciMirrorPlace::is_meant(url) {
             let place = url.parse().map_err(|error: OciNameError| {
-                CommandError::usage(error.to_string(), "use a URL such as `oci://REGISTRY/PREFIX`, and write templates in single quotes")
+                ExitCode::Usage.error(error.to_string()).hint("use a URL such as `oci://REGISTRY/PREFIX`, and write templates in single quotes")
             })?;
             return self.opened(url, |temporary| {
                 let tree = OciTree::open(place, self.registry(http), temporary)?;
@@ -59,7 +58,7 @@ impl RemoteTrees {
             });
         }
         let place: BucketPlace = url.parse().map_err(|error: BucketPlaceError| {
-            CommandError::usage(error.to_string(), "use a URL such as `s3://BUCKET/PREFIX`")
+            ExitCode::Usage.error(error.to_string()).hint("use a URL such as `s3://BUCKET/PREFIX`")
         })?;
         self.opened(url, |temporary| {
             let profile = variables_of_aws_profile(&self.environment);
@@ -77,7 +76,7 @@ impl RemoteTrees {
         &self,
         place: OciMirrorPlace,
         http: &Client,
-    ) -> Result<Arc<dyn FileTree>, CommandError> {
+    ) -> Result<Arc<dyn FileTree>, Diagnostic> {
         self.opened(&format!("oci_mirror {place}"), |temporary| {
             Ok(Arc::new(OciTree::open(place, self.registry(http), temporary)?))
         })
@@ -98,13 +97,13 @@ impl RemoteTrees {
         &self,
         name: &str,
         open: impl FnOnce(&RootedPath) -> Result<Arc<dyn FileTree>, DiskError>,
-    ) -> Result<Arc<dyn FileTree>, CommandError> {
+    ) -> Result<Arc<dyn FileTree>, Diagnostic> {
         let mut trees = self.open.lock();
         if let Some(tree) = trees.get(name) {
             return Ok(Arc::clone(tree));
         }
         let temporary = RootedPath::new(temp_dir(&self.environment));
-        let tree = open(&temporary).map_err(|error| OpError::Store(error.into()))?;
+        let tree = open(&temporary)?;
         trees.insert(name.to_owned(), Arc::clone(&tree));
         Ok(tree)
     }
@@ -112,13 +111,10 @@ impl RemoteTrees {
 
 impl Context<'_> {
     /// The mirror that an argument names, which need not exist.
-    pub(super) fn new_mirror(&self, place: &Path) -> Result<MirrorStore, CommandError> {
+    pub(super) fn new_mirror(&self, place: &Path) -> Result<MirrorStore, Diagnostic> {
         let text = place.to_string_lossy();
         if !has_files(&text) {
-            return Err(CommandError::usage(
-                format!("this command cannot use a mirror at `{}`", start_of(&text)),
-                "use a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`",
-            ));
+            return Err(ExitCode::Usage.error(format!("this command cannot use a mirror at `{}`", start_of(&text))).hint("use a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`"));
         }
         if text.contains("://") {
             return Ok(MirrorStore::in_tree(self.trees.tree(&text, &self.http()?)?));
@@ -129,17 +125,22 @@ impl Context<'_> {
             let error =
                 format!("the temporary directory `{}` is in the mirror", temporary.display());
             let hint = "temporary files can contain secrets; set `TMPDIR` to another directory";
-            return Err(CommandError::usage(error, hint));
+            return Err(ExitCode::Usage.error(error).hint(hint));
         }
         Ok(MirrorStore::new(dir))
     }
 
     /// The mirror that an argument names. Fails if it does not exist.
-    pub(super) fn mirror(&self, place: &Path) -> Result<MirrorStore, CommandError> {
+    pub(super) fn mirror(&self, place: &Path) -> Result<MirrorStore, Diagnostic> {
         let dir: PathBuf = self.path(place);
         if !place.to_string_lossy().contains("://") && !dir.is_dir() {
-            return Err(CommandError::NoSuchDirectory { dir });
+            return Err(not_a_directory(&dir));
         }
         self.new_mirror(place)
     }
+}
+
+/// The start of a URL, which may be too long for a message.
+pub(super) fn start_of(url: &str) -> String {
+    url.chars().take(200).collect()
 }

@@ -10,7 +10,6 @@ mod cache_verify;
 mod cli;
 mod completions;
 mod context;
-mod error;
 mod exclude_args;
 mod explain;
 mod global;

@@ -7,6 +7,7 @@ use std::ffi::OsString;
 use clap::{Args, Command, CommandFactory};
 
 use crate::commands::{Cli, GlobalArgs};
+use crate::failure::{Hint, hint};
 
 /// The command line in the words of this program.
 pub(super) fn translated(args: Vec<OsString>) -> Vec<OsString> {
@@ -84,69 +85,96 @@ fn option(arg: &OsString) -> Option<OsString> {
 }
 
 /// What to type instead of the words of another tool.
-pub(super) fn hint(args: &[OsString]) -> Option<String> {
+pub(super) fn hint(args: &[OsString]) -> Option<Hint> {
     let words = command_index(args).map(|start| &args[start..]).unwrap_or_default();
     let words: Vec<String> = words.iter().map(text).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     let hint = match words.as_slice() {
         ["init", rest @ ..] if rest.contains(&"-backend=false") => {
-            "run `provender install`; the pre-commit hook `terraform_providers_lock` does not need `init` with `--hook-config=--mode=always-regenerate-lockfile`"
+            hint!(
+                "run ",
+                ["install"],
+                "; the pre-commit hook `terraform_providers_lock` does not need `init` with `--hook-config=--mode=always-regenerate-lockfile`"
+            )
         }
-        ["init", ..] => "run `provender install`",
-        ["fetch", ..] => "run `provender install`, or `provender mirror` to fill a directory",
-        ["vendor", ..] => "run `provender mirror --recursive --to DIR`",
+        ["init", ..] => hint!("run ", ["install"]),
+        ["fetch", ..] => hint!("run ", ["install"], ", or ", ["mirror"], " to fill a directory"),
+        ["vendor", ..] => hint!("run ", ["mirror", "--recursive", "--to", "DIR"]),
         ["check", ..] => {
-            "run `provender lock --check` for the lock files, or `provender verify` for what is installed"
+            hint!(
+                "run ",
+                ["lock", "--check"],
+                " for the lock files, or ",
+                ["verify"],
+                " for what is installed"
+            )
         }
-        ["get", ..] => "run `provender install --modules-only`",
-        ["sync", ..] => "run `provender install --locked`",
+        ["get", ..] => hint!("run ", ["install", "--modules-only"]),
+        ["sync", ..] => hint!("run ", ["install", "--locked"]),
         ["version", ..] => {
-            "run `provender --version`, or `provender versions ADDRESS` to list the versions of a provider or module"
+            hint!(
+                "run ",
+                ["--version"],
+                ", or ",
+                ["versions", "ADDRESS"],
+                " to list the versions of a provider or module"
+            )
         }
-        ["add", ..] => "add it to the configuration, then run `provender install`",
-        ["remove", ..] => "remove it from the configuration, then run `provender install`",
-        ["tree" | "ls", ..] => "run `provender list`",
+        ["add", ..] => hint!("add it to the configuration, then run ", retry["install"]),
+        ["remove", ..] => hint!("remove it from the configuration, then run ", retry["install"]),
+        ["tree" | "ls", ..] => hint!("run ", ["list"]),
         ["update" | "upgrade", ..] => {
-            "run `provender lock --upgrade`, or `provender install --upgrade` to install as well"
+            hint!(
+                "run ",
+                ["lock", "--upgrade"],
+                ", or ",
+                ["install", "--upgrade"],
+                " to install as well"
+            )
         }
         ["cache", "clean" | "clear" | "prune" | "purge", ..] => {
-            "run `provender cache gc --max-size 0`"
+            hint!("run ", ["cache", "gc", "--max-size", "0"])
         }
         ["plan" | "apply" | "destroy" | "validate", ..] => {
-            "`provender` does not run providers; use `terraform` or `tofu` for that"
+            hint!("`provender` does not run providers; use `terraform` or `tofu` for that")
         }
         ["verify", dir, ..] if !dir.starts_with('-') => {
-            "use `--chdir DIR` for a root module, or `--mirror DIR` for a mirror"
+            hint!("use `--chdir DIR` for a root module, or `--mirror DIR` for a mirror")
         }
         ["providers", ..] => {
-            "only `provender providers lock` and `provender providers mirror` are supported"
+            hint!(
+                "only ",
+                ["providers", "lock"],
+                " and ",
+                ["providers", "mirror"],
+                " are supported"
+            )
         }
-        _ => return foreign_option(&words).or_else(|| long_option(args)),
+        _ => return foreign_option(&words).or_else(|| long_option(args).map(Hint::from)),
     };
-    Some(hint.to_owned())
+    Some(hint)
 }
 
 /// The hint for an option that other tools have, and that has another name here.
-fn foreign_option(words: &[&str]) -> Option<String> {
+fn foreign_option(words: &[&str]) -> Option<Hint> {
     let (command, rest) = words.split_first()?;
     let mut options = rest.iter().take_while(|word| **word != "--");
-    let hint = options.find_map(|option| match (*command, option.split('=').next()?) {
-        ("install", "--frozen") => Some("use `--locked`"),
+    options.find_map(|option| match (*command, option.split('=').next()?) {
+        ("install", "--frozen") => Some(hint!("use `--locked`")),
         ("install", "--dry-run") => {
-            Some("run `provender lock --check` to see what would be locked")
+            Some(hint!("run ", ["lock", "--check"], " to see what would be locked"))
         }
         ("install", "--upgrade-package") => {
-            Some("run `provender lock --upgrade ADDRESS`, then `provender install`")
+            Some(hint!("run ", ["lock", "--upgrade", "ADDRESS"], ", then ", ["install"]))
         }
-        ("lock", "--upgrade-package") => Some("run `provender lock --upgrade ADDRESS`"),
-        ("lock", "--dry-run" | "--frozen" | "--locked") => Some("use `--check`"),
-        ("install" | "lock", "-U") => Some("use `--upgrade`"),
+        ("lock", "--upgrade-package") => Some(hint!("run ", ["lock", "--upgrade", "ADDRESS"])),
+        ("lock", "--dry-run" | "--frozen" | "--locked") => Some(hint!("use `--check`")),
+        ("install" | "lock", "-U") => Some(hint!("use `--upgrade`")),
         ("install" | "list" | "lock" | "mirror" | "outdated" | "verify", "-r" | "--workspace") => {
-            Some("use `--recursive`")
+            Some(hint!("use `--recursive`"))
         }
         _ => None,
-    })?;
-    Some(hint.to_owned())
+    })
 }
 
 /// The hint for a long option with one hyphen, e.g. `-upgrade`.
@@ -240,7 +268,7 @@ mod tests {
             ("p lock -platform=linux_amd64", "`--platform=linux_amd64`"),
             ("p install -chdir=a", "`--chdir=a`"),
         ] {
-            let hint = hint(&words(line)).unwrap_or_default();
+            let hint = hint(&words(line)).unwrap_or_default().to_string();
             assert!(hint.contains(expected), "{line}: {hint}");
         }
         for line in

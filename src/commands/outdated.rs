@@ -3,15 +3,12 @@
 use clap::Args;
 
 use crate::commands::context::Context;
-use crate::commands::error::CommandError;
 use crate::commands::outdated_text::OutdatedTable;
 use crate::commands::package_sources::PackagesFrom;
 use crate::commands::roots::{Purpose, Roots};
 use crate::commands::{ExcludeArgs, VariableArgs};
-use crate::failure::ExitCode;
-use crate::ops::{
-    HeldBack, OpError, OutdatedModule, OutdatedReport, OutdatedRow, for_all_roots, outdated,
-};
+use crate::failure::{Diagnostic, ExitCode, RootOption, Scope, hint};
+use crate::ops::{HeldBack, OutdatedModule, OutdatedReport, OutdatedRow, outdated};
 use crate::ui::{HeldBackJson, JsonReport, OutdatedJsonRow, counted};
 use crate::version::{ModuleVersion, Version};
 
@@ -43,10 +40,7 @@ pub struct OutdatedArgs {
 }
 
 impl OutdatedArgs {
-    pub(super) async fn run(
-        &self,
-        context: &Context<'_>,
-    ) -> Result<Option<ExitCode>, CommandError> {
+    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         let roots =
             Roots::find(context, self.recursive, Purpose::Work, PackagesFrom::Methods).await?;
         let mut report = outdated(&roots.sourced(context), context.jobs).await;
@@ -54,15 +48,11 @@ impl OutdatedArgs {
         let (providers, modules) = (report.providers_behind(), report.modules_behind());
         if self.check && providers + modules > 0 {
             let locked_modules = report.locked_modules_behind();
-            let behind = OpError::Behind {
-                providers,
-                locked_modules,
-                installed_modules: modules - locked_modules,
-            };
+            let error = behind(providers, locked_modules, modules - locked_modules);
             report.failures.push(if self.recursive {
-                OpError::InAllRoots(Box::new(behind))
+                error.with_scope(Scope::AllRoots)
             } else {
-                behind
+                error
             });
         }
         self.show(context, &report);
@@ -74,11 +64,9 @@ impl OutdatedArgs {
             return;
         }
         let modules = counted(not_installed, "module");
-        let text = format!(
-            "left out the requirements of {modules} not installed yet; run `provender install --modules-only` first"
-        );
-        let text = if self.recursive { for_all_roots(&text) } else { text };
-        tracing::warn!("{text}");
+        let hint = hint!("run ", ["install", "--modules-only"], " first");
+        let hint = if self.recursive { hint.for_roots(&RootOption::Recursive) } else { hint };
+        tracing::warn!("left out the requirements of {modules} not installed yet; {hint}");
     }
 
     fn show(&self, context: &Context<'_>, report: &OutdatedReport) {
@@ -242,4 +230,32 @@ impl From<&ModuleVersion> for Shown {
     fn from(version: &ModuleVersion) -> Self {
         Self { text: version.to_string(), is_prerelease: version.is_prerelease() }
     }
+}
+
+/// The error of `--check`. `installed_modules` are those without a lock entry.
+fn behind(providers: usize, locked_modules: usize, installed_modules: usize) -> Diagnostic {
+    let counts = [
+        (providers, "providers", "locked"),
+        (locked_modules, "modules", "locked"),
+        (installed_modules, "modules", "installed"),
+    ];
+    let counts = counts.iter().filter(|(count, ..)| *count > 0);
+    let parts =
+        counts.map(|(count, what, how)| format!("{count} of the {how} {what} can be upgraded"));
+    let error = ExitCode::Difference.error(parts.collect::<Vec<_>>().join(", "));
+    if locked_modules > 0 {
+        let lock = hint!("run ", ["lock", "--upgrade"], " and commit the lock files");
+        return error.hint(lock.and(hint!(["install"], " then installs the new versions")));
+    }
+    // `install --upgrade` would forget the hashes of other platforms.
+    let lock = hint!(
+        "run ",
+        ["lock", "--upgrade"],
+        ", with `--platform` if several are locked, then commit the lock file"
+    );
+    let install =
+        hint!("run ", ["install", "--upgrade", "--modules-only"], " to upgrade the modules");
+    error
+        .with_hints((providers > 0).then_some(lock))
+        .with_hints((installed_modules > 0).then_some(install))
 }

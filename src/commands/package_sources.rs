@@ -8,12 +8,13 @@ use url::Url;
 
 use crate::address::{ProviderAddr, RepositoryTemplate, Tool};
 use crate::auth::Credentials;
-use crate::commands::error::{CommandError, start_of};
-use crate::commands::mirror_place::{RemoteTrees, has_files};
+use crate::commands::context::not_a_directory;
+use crate::commands::mirror_place::{RemoteTrees, has_files, start_of};
 use crate::config::cli_config::{
     InstallationMethod, MethodKind, ProviderInstallation, TofuSetting,
 };
 use crate::config::{Checkout, CliConfig, Environment, implied_mirror_dirs};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::http::{Client, RetryPolicy};
 use crate::ops::ProvedMirrorSource;
 use crate::package::{Enforcement, Revocations};
@@ -97,7 +98,7 @@ impl PackageSources {
         }
     }
 
-    pub(super) fn source(&self, from: PackagesFrom<'_>) -> Result<Box<dyn Source>, CommandError> {
+    pub(super) fn source(&self, from: PackagesFrom<'_>) -> Result<Box<dyn Source>, Diagnostic> {
         Ok(match (from, self.installation()) {
             (PackagesFrom::Registries, _) | (PackagesFrom::MethodsBesides(_), None) => {
                 self.registries()
@@ -111,15 +112,13 @@ impl PackageSources {
     }
 
     /// The installation methods, in the order that the tools use.
-    pub(super) fn chain(&self) -> Result<SourceChain, CommandError> {
-        let plugin_dirs = self.plugin_dirs.as_ref().map_err(|variable| {
-            CommandError::usage(
-                format!(
+    pub(super) fn chain(&self) -> Result<SourceChain, Diagnostic> {
+        let plugin_dirs =
+            self.plugin_dirs.as_ref().map_err(|variable| {
+                ExitCode::Usage.error(format!(
                     "cannot read `-plugin-dir`: `{variable}` has an open quote or a shell operator"
-                ),
-                "put arguments with characters such as `;` and `(` in single quotes",
-            )
-        })?;
+                )).hint("put arguments with characters such as `;` and `(` in single quotes")
+            })?;
         if !plugin_dirs.is_empty() {
             return Ok(self.plugin_dir_chain(plugin_dirs));
         }
@@ -187,26 +186,25 @@ impl PackageSources {
         Box::new(ProvedMirrorSource::new(store.judged_by(Arc::clone(&self.rules)), layouts))
     }
 
-    fn oci_mirror(&self, template: &RepositoryTemplate) -> Result<Box<dyn Source>, CommandError> {
+    fn oci_mirror(&self, template: &RepositoryTemplate) -> Result<Box<dyn Source>, Diagnostic> {
         if self.network_use == NetworkUse::Offline {
             return Ok(Box::new(OfflineSource::of_network_mirror()));
         }
         let place = OciMirrorPlace::of_clients(template).map_err(|error| {
-            CommandError::usage(
-                error.to_string(),
-                "correct `repository_template` in the CLI configuration",
-            )
+            ExitCode::Usage
+                .error(error.to_string())
+                .hint("correct `repository_template` in the CLI configuration")
         })?;
         let tree = self.trees.oci_mirror(place, &self.http)?;
         Ok(self.files(MirrorStore::in_tree(tree), LayoutUse::Any))
     }
 
     /// The mirror of `--from`, or of `verify --mirror`.
-    fn mirror(&self, text: &str, layouts: LayoutUse) -> Result<Box<dyn Source>, CommandError> {
+    fn mirror(&self, text: &str, layouts: LayoutUse) -> Result<Box<dyn Source>, Diagnostic> {
         if !text.is_empty() && !text.contains("://") {
             let dir = self.dir.join(text);
             if !dir.is_dir() {
-                return Err(CommandError::NoSuchDirectory { dir });
+                return Err(not_a_directory(&dir));
             }
             return Ok(self.directory(dir, layouts));
         }
@@ -217,13 +215,10 @@ impl PackageSources {
         let url = text.parse::<Url>().ok();
         let url = url.filter(|url| url.scheme() == "https" && url.has_host());
         let mut url = url.ok_or_else(|| {
-            CommandError::usage(
-                format!(
+            ExitCode::Usage.error(format!(
                     "`{}` is neither a directory, nor a bucket, nor an OCI registry, nor the https URL of a network mirror",
                     start_of(text)
-                ),
-                "use a directory, or a URL such as `https://mirror.example.com/providers/`",
-            )
+                )).hint("use a directory, or a URL such as `https://mirror.example.com/providers/`")
         })?;
         // A URL on the command line means a directory, even without the final slash. In the CLI
         // configuration, URLs are resolved as the tools do it.
@@ -238,7 +233,7 @@ impl PackageSources {
         &self,
         block: &ProviderInstallation,
         besides: Option<&Path>,
-    ) -> Result<SourceChain, CommandError> {
+    ) -> Result<SourceChain, Diagnostic> {
         let is_target = |method: &&InstallationMethod| match (&method.kind, besides) {
             (MethodKind::FilesystemMirror { path }, Some(target)) => {
                 is_same_dir(&self.dir.join(path), target)
@@ -250,7 +245,7 @@ impl PackageSources {
         Ok(SourceChain::new(links, format!("`{}`", block.place)))
     }
 
-    fn link(&self, method: &InstallationMethod) -> Result<ChainLink, CommandError> {
+    fn link(&self, method: &InstallationMethod) -> Result<ChainLink, Diagnostic> {
         let name = format!("{} ({})", method.kind, method.place);
         let source: Box<dyn Source> = match &method.kind {
             MethodKind::Direct => self.registries(),

@@ -5,20 +5,20 @@ use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, set_hook};
 
 use parking_lot::Mutex;
 
-use crate::commands::error::CommandError;
+use crate::failure::{Diagnostic, ExitCode};
 
 /// The message of the first panic in this process, on any thread.
 static FIRST: Mutex<Option<String>> = Mutex::new(None);
 
 /// Runs `work`. Returns an error if any thread panicked in the meantime.
-pub(super) fn caught<T>(work: impl FnOnce() -> Result<T, CommandError>) -> Result<T, CommandError> {
+pub(super) fn caught<T>(work: impl FnOnce() -> Result<T, Diagnostic>) -> Result<T, Diagnostic> {
     set_hook(Box::new(note));
     let result = catch_unwind(AssertUnwindSafe(work));
     let first = FIRST.lock().take();
     match (first, result) {
         (None, Ok(result)) => result,
-        (Some(panic), _) => Err(CommandError::Panic { panic }),
-        (None, Err(payload)) => Err(CommandError::Panic { panic: text(&*payload).to_owned() }),
+        (Some(panic), _) => Err(bug(&panic)),
+        (None, Err(payload)) => Err(bug(text(&*payload))),
     }
 }
 
@@ -36,10 +36,15 @@ fn text(payload: &(dyn Any + Send)) -> &str {
     text.unwrap_or_default()
 }
 
+fn bug(panic: &str) -> Diagnostic {
+    let error = ExitCode::Local.error(format!("this is a bug in `provender`: {panic}"));
+    error.hint("please report it, including the command that you ran")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::failure::{Classify, ExitCode};
+    use crate::failure::ExitCode;
 
     #[test]
     fn a_panic_on_any_thread_is_an_error() {

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use crate::address::{DirPattern, Platform};
 use crate::commands::GlobalArgs;
-use crate::commands::error::CommandError;
 use crate::config::{Environment, FoundProjectFile, ToolChoice, environment, home_dir};
 use crate::document::{ProjectFile, parse_age};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::source::ReleasePolicy;
 
 #[derive(Clone, Default)]
@@ -27,7 +27,7 @@ impl Project {
         environment: &Environment,
         dir: &Path,
         started_in: &Path,
-    ) -> Result<Self, CommandError> {
+    ) -> Result<Self, Diagnostic> {
         let of_option = args.config.as_ref().map(|named| dir.join(named));
         let variable = environment.non_empty(environment::PROVENDER_CONFIG);
         let named = of_option.or_else(|| variable.map(|named| started_in.join(named)));
@@ -81,12 +81,14 @@ impl Project {
 }
 
 /// `--min-age`, then `PROVENDER_MIN_AGE`.
-fn min_age(args: &GlobalArgs, environment: &Environment) -> Result<Option<Duration>, CommandError> {
+fn min_age(args: &GlobalArgs, environment: &Environment) -> Result<Option<Duration>, Diagnostic> {
     let name = environment::PROVENDER_MIN_AGE;
     match (args.min_age, environment.non_empty(name)) {
         (Some(age), _) => Ok(Some(age)),
         (None, Some(text)) => parse_age(text).map(Some).map_err(|expected| {
-            CommandError::usage(format!("`{name}` is not valid: {expected}"), "set it to `7d`")
+            ExitCode::Usage
+                .error(format!("`{name}` is not valid: {expected}"))
+                .hint("set it to `7d`")
         }),
         (None, None) => Ok(None),
     }

@@ -8,12 +8,11 @@ use clap::Args;
 use jiff::SignedDuration;
 
 use crate::commands::context::Context;
-use crate::commands::error::CommandError;
 use crate::commands::list::{WANTED_TITLES, wanted_cells};
 use crate::commands::report::report;
 use crate::commands::{ExcludeArgs, MirrorArgs, VariableArgs};
 use crate::document::{PackageId, parse_age};
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::{Effect, PruneRequest, prune};
 use crate::ui::{counted, plan_lines_with};
 
@@ -58,10 +57,7 @@ pub struct PruneArgs {
 }
 
 impl PruneArgs {
-    pub(super) async fn run(
-        &self,
-        context: &Context<'_>,
-    ) -> Result<Option<ExitCode>, CommandError> {
+    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         let store = context.mirror(&self.mirror)?;
         let reporter = context.reporter();
         let rules = context.proof_rules(context.tool, &context.signer_files(None))?.strict();

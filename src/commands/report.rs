@@ -1,8 +1,10 @@
 //! Prints the result of a run over packages in the same way for every command.
 
+use std::io;
+
 use crate::commands::context::Context;
-use crate::failure::ExitCode;
-use crate::ops::{OpError, Summary, TreeSummary, Verification};
+use crate::failure::{Diagnostic, ExitCode};
+use crate::ops::{Summary, TreeSummary, Verification};
 use crate::ui::{JsonReport, answer_width, finding_lines, verification_line};
 
 /// Prints errors and the summary, or the JSON document. Returns the exit code.
@@ -40,7 +42,7 @@ pub(super) fn report_verification(
 }
 
 /// Prints the error of a command that also has a result.
-pub(super) fn report_error(context: &Context<'_>, error: Option<&OpError>) {
+pub(super) fn report_error(context: &Context<'_>, error: Option<&Diagnostic>) {
     if let Some(error) = error {
         context.printer.error(error);
     }
@@ -60,4 +62,10 @@ pub(super) fn report_tree(
         printer.summary(context.totals.tree_lines(tree, printer.verbosity()));
     }
     tree.exit_code()
+}
+
+/// The error for a result that cannot be printed.
+pub(super) fn unwritten(cause: &io::Error) -> Diagnostic {
+    let hint = "the command itself has finished; free some space, or write the output elsewhere";
+    ExitCode::Local.error("cannot write to standard output").caused_by(cause).hint(hint)
 }

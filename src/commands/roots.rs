@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 
 use crate::address::Tool;
 use crate::commands::context::{Context, Network};
-use crate::commands::error::CommandError;
 use crate::commands::package_sources::PackagesFrom;
-use crate::config::{FoundRootModule, ToolChoice, plugin_dirs};
-use crate::ops::{OpError, SourcedRoot, root_modules_below};
+use crate::config::{FoundRootModule, RootModulesError, ToolChoice, plugin_dirs};
+use crate::failure::{Diagnostic, ExitCode};
+use crate::ops::{SourcedRoot, root_modules_below};
 
 pub(super) struct Roots {
     found: Vec<FoundRootModule>,
@@ -27,7 +27,7 @@ impl Roots {
         is_tree: bool,
         purpose: Purpose,
         from: PackagesFrom<'_>,
-    ) -> Result<Self, CommandError> {
+    ) -> Result<Self, Diagnostic> {
         let found = if is_tree {
             below(context, purpose).await?
         } else {
@@ -89,24 +89,21 @@ impl Roots {
 pub(super) fn refuse_directories(
     context: &Context<'_>,
     addresses: &[String],
-) -> Result<(), CommandError> {
+) -> Result<(), Diagnostic> {
     let is_directory = |text: &&String| context.path(Path::new(text)).is_dir();
     let Some(text) = addresses.iter().find(is_directory) else {
         return Ok(());
     };
-    Err(CommandError::usage(
-        format!("`{text}` is a directory, not an address"),
-        format!(
-            "use `--chdir {text}` to work on the root module there, or `--root {text}` with `mirror`"
-        ),
-    ))
+    Err(ExitCode::Usage.error(format!("`{text}` is a directory, not an address")).hint(format!(
+        "use `--chdir {text}` to work on the root module there, or `--root {text}` with `mirror`"
+    )))
 }
 
 pub(super) fn networks(
     context: &Context<'_>,
     tools: impl Iterator<Item = Tool>,
     from: PackagesFrom<'_>,
-) -> Result<BTreeMap<Tool, Network>, CommandError> {
+) -> Result<BTreeMap<Tool, Network>, Diagnostic> {
     let mut networks = BTreeMap::new();
     for tool in tools {
         if let Entry::Vacant(place) = networks.entry(tool) {
@@ -134,7 +131,7 @@ impl Purpose {
 pub(super) async fn below(
     context: &Context<'_>,
     purpose: Purpose,
-) -> Result<Vec<FoundRootModule>, CommandError> {
+) -> Result<Vec<FoundRootModule>, RootModulesError> {
     let found = root_modules_below(
         &context.dir,
         context.usual_tool,
@@ -146,7 +143,7 @@ pub(super) async fn below(
         context.printer.note(&format!("note: `--exclude {pattern}` matches no directory"));
     }
     let found = match purpose {
-        Purpose::Check => found.complete().map_err(OpError::from)?,
+        Purpose::Check => found.complete()?,
         Purpose::Work => found,
     };
     for skipped in &found.skipped {

@@ -11,15 +11,15 @@ use clap::{Arg, CommandFactory as _, Parser};
 use tokio::runtime::{Builder, Runtime};
 
 use crate::commands::context::Context;
-use crate::commands::error::CommandError;
 use crate::commands::global::ColorChoice;
 use crate::commands::helper::{answer, is_helper_call};
 use crate::commands::interrupt::{Interruption, WIND_DOWN, outlive_file_size_limit};
-use crate::commands::other_tools::{hint, translated};
+use crate::commands::other_tools::{self, translated};
 use crate::commands::panics::caught;
+use crate::commands::report::unwritten;
 use crate::commands::{Cli, Command, GlobalArgs};
 use crate::config::{Environment, environment, invalid_number};
-use crate::failure::{Classify, ExitCode};
+use crate::failure::{Diagnostic, ExitCode, Hint, hint};
 use crate::process::end_all;
 use crate::ui::{
     Colour, JsonReport, Printer, PrinterOptions, RunningCommand, Verbosity, install_logger,
@@ -53,7 +53,7 @@ pub fn run(
         }
     };
     if let Some(source) = printer.unwritten() {
-        let error = CommandError::Unwritten(source);
+        let error = unwritten(&source);
         printer.error(&error);
         return process::ExitCode::from(error.exit_code().number());
     }
@@ -92,27 +92,34 @@ fn runtime() -> io::Result<Runtime> {
     Builder::new_multi_thread().worker_threads(threads).thread_keep_alive(IDLE).enable_all().build()
 }
 
+fn no_threads(cause: &io::Error) -> Diagnostic {
+    let hint = "raise the limits on processes and open files; `ulimit -u -n` shows them";
+    ExitCode::Local.error("cannot start the worker threads").caused_by(cause).hint(hint)
+}
+
 fn carry_out(
     cli: &Cli,
     environment: &Environment,
     printer: &Printer,
-) -> Result<Option<ExitCode>, CommandError> {
+) -> Result<Option<ExitCode>, Diagnostic> {
     if let Some(name) = environment.unreadable() {
         let error = format!("the environment variable `{name}` is not valid UTF-8");
-        return Err(CommandError::usage(error, "change its value, or unset it"));
+        return Err(ExitCode::Usage.error(error).hint("change its value, or unset it"));
     }
     if let Some(name) = invalid_number(environment) {
         let error = format!("the environment variable `{name}` is not a whole number above 0");
-        return Err(CommandError::usage(error, "write the number without a unit, or unset it"));
+        return Err(ExitCode::Usage
+            .error(error)
+            .hint("write the number without a unit, or unset it"));
     }
     let (command, last_printer) = (cli.command.name(), printer.clone());
     let interruption = Interruption::watch(move |error| {
         last_printer.show_bars(false);
         report_failure(&last_printer, command, &error);
     });
-    let interruption = interruption.map_err(CommandError::Runtime)?;
+    let interruption = interruption.map_err(|error| no_threads(&error))?;
     let context = Context::new(cli, environment, printer.clone())?;
-    let runtime = runtime().map_err(CommandError::Runtime)?;
+    let runtime = runtime().map_err(|error| no_threads(&error))?;
     let result = runtime.block_on(async {
         outlive_file_size_limit();
         tokio::select! {
@@ -138,7 +145,7 @@ fn carry_out(
 async fn dispatch(
     context: &Context<'_>,
     command: &Command,
-) -> Result<Option<ExitCode>, CommandError> {
+) -> Result<Option<ExitCode>, Diagnostic> {
     match command {
         Command::Install(args) => args.run(context).await,
         Command::Mirror(args) => Box::pin(args.run(context)).await,
@@ -158,7 +165,7 @@ async fn dispatch(
     }
 }
 
-fn report_failure(printer: &Printer, command: &'static str, error: &dyn Classify) {
+fn report_failure(printer: &Printer, command: &'static str, error: &Diagnostic) {
     if printer.is_json() {
         printer.json(&JsonReport::of_error(command, error, printer.take_finished()));
     } else {
@@ -171,7 +178,7 @@ fn report_failure(printer: &Printer, command: &'static str, error: &dyn Classify
 fn usage(args: &[OsString], error: &clap::Error) -> process::ExitCode {
     let json = wants_json(args);
     let is_plain = |arg: &OsString| is_one_line(&arg.to_string_lossy());
-    let hint = hint(args).filter(|_| !is_answer(error));
+    let hint = other_tools::hint(args).filter(|_| !is_answer(error));
     if is_answer(error) || (!json && hint.is_none() && args.iter().all(is_plain)) {
         return rendered_usage(error);
     }
@@ -207,15 +214,15 @@ fn is_answer(error: &clap::Error) -> bool {
 }
 
 /// Converts a clap error to the form used in reports.
-fn usage_failure(error: &clap::Error, hint: Option<String>) -> CommandError {
+fn usage_failure(error: &clap::Error, hint: Option<Hint>) -> Diagnostic {
     let text = error.to_string();
     // Clap separates the message from the usage text by a blank line.
     let message = text.split("\n\n").next().unwrap_or_default();
     let words: Vec<&str> = message.split_whitespace().collect();
     let message = words.join(" ");
     let message = message.trim_start_matches("error: ").to_owned();
-    let hint = hint.unwrap_or_else(|| "see `provender --help`".to_owned());
-    CommandError::usage(message, hint)
+    let hint = hint.unwrap_or_else(|| hint!("see ", ["--help"]));
+    ExitCode::Usage.error(message).hint(hint)
 }
 
 /// A printer with default settings, for when there are no parsed options.

@@ -11,8 +11,7 @@ use clap::{ArgGroup, Args};
 
 use crate::address::Tool;
 use crate::commands::context::{Context, Network, platforms};
-use crate::commands::error::{CommandError, start_of};
-use crate::commands::mirror_place::has_files;
+use crate::commands::mirror_place::{has_files, start_of};
 use crate::commands::package_sources::PackagesFrom;
 use crate::commands::report::report_verification;
 use crate::commands::roots::{Purpose, below, networks};
@@ -21,12 +20,13 @@ use crate::commands::{ExcludeArgs, KeyArgs, VariableArgs};
 use crate::config::{RootModule, temp_dir};
 use crate::disk::real_path;
 use crate::document::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode, hint};
 use crate::ops::{
-    Fetcher, FixState, KnownArchives, LockSite, MirrorDepth, MirrorPlace, MissingPackages, OpError,
+    Fetcher, FixState, KnownArchives, LockSite, MirrorDepth, MirrorPlace, MissingPackages,
     SignaturePolicy, SourcedRoot, Verification, VerifyInstalledRequest, VerifyLocksRequest,
-    VerifyMirrorRequest, VerifyPublishedRequest, pause_of_mirror, requires_providers,
-    root_modules_below, verify_installed, verify_mirror, verify_mirrored, verify_published,
+    VerifyMirrorError, VerifyMirrorRequest, VerifyPublishedRequest, pause_of_mirror,
+    requires_providers, root_modules_below, verify_installed, verify_mirror, verify_mirrored,
+    verify_published,
 };
 use crate::source::LayoutUse;
 use crate::store::{MirrorStore, ProofRules};
@@ -151,22 +151,20 @@ impl Form<'_> {
 }
 
 impl VerifyArgs {
-    pub(super) async fn run(
-        &self,
-        context: &Context<'_>,
-    ) -> Result<Option<ExitCode>, CommandError> {
+    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         if let Some(mirror) = self.mirror.as_ref().filter(|it| self.fix && !has_files(it)) {
-            return Err(CommandError::usage(
-                format!("`--fix` cannot repair `{}`, because it is a URL", start_of(mirror)),
-                "on the server, run `provender verify --mirror DIR --fix` with the directory that it serves",
-            ));
+            return Err(ExitCode::Usage.error(format!("`--fix` cannot repair `{}`, because it is a URL", start_of(mirror))).hint(hint!("on the server, run ", retry["verify", "--mirror", "DIR", "--fix"], " with the directory that it serves")));
         }
         let form = self.form(context).await?;
         if self.keys.expired_keys.is_some() && !self.fix && !form.has_signatures() {
-            return Err(CommandError::usage(
-                "`--expired-keys` has no effect here, because no signatures are checked",
-                "signatures are checked by `provender verify --mirror DIR` and `provender verify --registry`",
-            ));
+            return Err(ExitCode::Usage
+                .error("`--expired-keys` has no effect here, because no signatures are checked")
+                .hint(hint!(
+                    "signatures are checked by ",
+                    ["verify", "--mirror", "DIR"],
+                    " and ",
+                    ["verify", "--registry"]
+                )));
         }
         let reporter = context.reporter();
         let mut verification = self.verified(context, &form, &reporter).await?;
@@ -185,7 +183,7 @@ impl VerifyArgs {
         Ok(report_verification(context, "verify", &verification))
     }
 
-    async fn form<'a>(&'a self, context: &Context<'_>) -> Result<Form<'a>, CommandError> {
+    async fn form<'a>(&'a self, context: &Context<'_>) -> Result<Form<'a>, Diagnostic> {
         Ok(match &self.mirror {
             Some(mirror) if self.names_locks() => {
                 let roots = self.root_modules(context, Purpose::Check).await?;
@@ -200,10 +198,7 @@ impl VerifyArgs {
                 Form::Published(sites, roots)
             }
             None if !self.lock.is_empty() => {
-                return Err(CommandError::usage(
-                    "`--lock` needs something to compare the lock file with",
-                    "add `--mirror DIR` or `--registry`; to check installed packages, use `--chdir DIR` instead of `--lock`",
-                ));
+                return Err(ExitCode::Usage.error("`--lock` needs something to compare the lock file with").hint("add `--mirror DIR` or `--registry`; to check installed packages, use `--chdir DIR` instead of `--lock`"));
             }
             None => Form::Installed(self.root_modules(context, Purpose::Work).await?),
         })
@@ -216,19 +211,19 @@ impl VerifyArgs {
         context: &Context<'_>,
         form: &Form<'_>,
         reporter: &ProgressReporter,
-    ) -> Result<Verification, CommandError> {
+    ) -> Result<Verification, Diagnostic> {
         let known = KnownArchives::default();
         let found = self.look(context, form, reporter, &known).await;
         let is_sound = match &found {
             Ok(found) => found.exit_code().is_none(),
-            Err(error) => !matches!(error, CommandError::Op(OpError::NoMirror { .. })),
+            Err(error) => !matches!(error, VerifyMirrorError::NoMirror(_)),
         };
         let Some(store) = form.store(context).filter(|_| !is_sound) else {
-            return found;
+            return Ok(found?);
         };
         match pause_of_mirror(&store, reporter).await {
-            Some(_pause) => self.look(context, form, reporter, &known).await,
-            None => found,
+            Some(_pause) => Ok(self.look(context, form, reporter, &known).await?),
+            None => Ok(found?),
         }
     }
 
@@ -238,12 +233,16 @@ impl VerifyArgs {
         form: &Form<'_>,
         reporter: &ProgressReporter,
         known: &KnownArchives,
-    ) -> Result<Verification, CommandError> {
+    ) -> Result<Verification, VerifyMirrorError> {
         match form {
-            Form::Installed(modules) => self.installed(context, modules, reporter).await,
+            Form::Installed(modules) => Ok(self.installed(context, modules, reporter).await?),
             Form::Mirror(store) => self.mirror(context, store, reporter, known).await,
-            Form::Locks(locks, mirror) => self.mirrored(context, locks, mirror, reporter).await,
-            Form::Published(locks, roots) => self.published(context, locks, roots, reporter).await,
+            Form::Locks(locks, mirror) => {
+                Ok(self.mirrored(context, locks, mirror, reporter).await?)
+            }
+            Form::Published(locks, roots) => {
+                Ok(self.published(context, locks, roots, reporter).await?)
+            }
         }
     }
 
@@ -252,7 +251,7 @@ impl VerifyArgs {
         fixing: &Fixing<'_>,
         form: &Form<'_>,
         found: &Verification,
-    ) -> Result<Vec<OpError>, CommandError> {
+    ) -> Result<Vec<Diagnostic>, Diagnostic> {
         match form {
             Form::Installed(modules) => {
                 let platforms = platforms(&self.platform)?;
@@ -277,7 +276,7 @@ impl VerifyArgs {
         context: &Context<'_>,
         roots: &[NamedRoot],
         reporter: &ProgressReporter,
-    ) -> Result<Verification, CommandError> {
+    ) -> Result<Verification, Diagnostic> {
         let tools = roots.iter().map(|(_, root)| root.tool);
         let networks = networks(context, tools, PackagesFrom::Methods)?;
         let request = VerifyInstalledRequest {
@@ -299,7 +298,7 @@ impl VerifyArgs {
         locks: &[LockSite],
         mirror: &str,
         reporter: &ProgressReporter,
-    ) -> Result<Verification, CommandError> {
+    ) -> Result<Verification, Diagnostic> {
         let network = context.network(PackagesFrom::Mirror(mirror, LayoutUse::Any))?;
         let signatures = self.signatures();
         let fetcher = Fetcher { signatures, ..network.fetcher(reporter, None) };
@@ -323,7 +322,7 @@ impl VerifyArgs {
         locks: &[LockSite],
         roots: &[NamedRoot],
         reporter: &ProgressReporter,
-    ) -> Result<Verification, CommandError> {
+    ) -> Result<Verification, Diagnostic> {
         let context = &context.distrusting_checkout();
         let tools = roots.iter().map(|(_, root)| root.tool).chain([context.tool]);
         let networks = networks(context, tools, PackagesFrom::Registries)?;
@@ -347,7 +346,7 @@ impl VerifyArgs {
         store: &MirrorStore,
         reporter: &ProgressReporter,
         known: &KnownArchives,
-    ) -> Result<Verification, CommandError> {
+    ) -> Result<Verification, VerifyMirrorError> {
         let request = VerifyMirrorRequest {
             store: store.clone().judged_by(self.rules(context)?),
             known: known.clone(),
@@ -355,13 +354,13 @@ impl VerifyArgs {
             signatures: self.signatures(),
             jobs: readers(context),
         };
-        Ok(verify_mirror(&request, reporter).await?)
+        verify_mirror(&request, reporter).await
     }
 
-    fn rules(&self, context: &Context<'_>) -> Result<Arc<ProofRules>, CommandError> {
+    fn rules(&self, context: &Context<'_>) -> Result<Arc<ProofRules>, Diagnostic> {
         let signers = context.signer_files(self.known_keys.as_deref());
         if let Some(file) = &signers.named {
-            file.existing().map_err(OpError::Store)?;
+            file.existing()?;
         }
         // Other commands accept mirrors without signatures, as the tools do, but a check must
         // report what cannot be verified.
@@ -415,7 +414,7 @@ impl VerifyArgs {
         &self,
         context: &Context<'_>,
         found: &[NamedRoot],
-    ) -> Result<Vec<NamedRoot>, CommandError> {
+    ) -> Result<Vec<NamedRoot>, Diagnostic> {
         if !self.recursive {
             return Ok(Vec::new());
         }
@@ -440,7 +439,7 @@ impl VerifyArgs {
         &self,
         context: &Context<'_>,
         purpose: Purpose,
-    ) -> Result<Vec<NamedRoot>, CommandError> {
+    ) -> Result<Vec<NamedRoot>, Diagnostic> {
         if self.recursive {
             let roots = below(context, purpose).await?.into_iter();
             return Ok(roots
@@ -468,13 +467,12 @@ fn sourced<'n>(networks: &'n BTreeMap<Tool, Network>, roots: &[NamedRoot]) -> Ve
 }
 
 /// The mirror to verify without a lock file.
-fn whole_mirror(context: &Context<'_>, mirror: &str) -> Result<MirrorStore, CommandError> {
+fn whole_mirror(context: &Context<'_>, mirror: &str) -> Result<MirrorStore, Diagnostic> {
     if !has_files(mirror) {
         let mirror = start_of(mirror);
-        return Err(CommandError::usage(
-            format!("`{mirror}` is a URL, which can only be verified against a lock file"),
-            "add the lock file: `--lock .terraform.lock.hcl`",
-        ));
+        return Err(ExitCode::Usage
+            .error(format!("`{mirror}` is a URL, which can only be verified against a lock file"))
+            .hint("add the lock file: `--lock .terraform.lock.hcl`"));
     }
     context.mirror(Path::new(mirror))
 }

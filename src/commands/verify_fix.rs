@@ -5,16 +5,16 @@ use std::sync::Arc;
 
 use crate::address::Platform;
 use crate::commands::context::Context;
-use crate::commands::error::CommandError;
 use crate::commands::package_sources::PackagesFrom;
 use crate::commands::roots::networks;
 use crate::config::{RootModule, temp_dir};
 use crate::document::LOCK_FILE_NAME;
+use crate::failure::Diagnostic;
 use crate::http::Purpose;
 use crate::ops::module_mirror::{MirrorModulesRequest, fix_modules};
 use crate::ops::{
-    Finding, FixMirrorRequest, InstallTreeRequest, Kinds, LockMode, MissingPackages, OpError,
-    Remedy, Summary, TreeSummary, Verification, fix_mirror, install_tree,
+    Finding, FixMirrorRequest, InstallTreeRequest, Kinds, LockMode, MissingPackages, Remedy,
+    Summary, TreeSummary, Verification, fix_mirror, install_tree,
 };
 use crate::store::{MirrorStore, ProofRules};
 use crate::ui::ProgressReporter;
@@ -32,7 +32,7 @@ impl Fixing<'_> {
         store: &MirrorStore,
         missing: MissingPackages,
         found: &Verification,
-    ) -> Result<Vec<OpError>, CommandError> {
+    ) -> Result<Vec<Diagnostic>, Diagnostic> {
         let purpose = match missing {
             MissingPackages::Recorded => Purpose::Mended,
             // The packages to download are named by the user's lock files.
@@ -66,7 +66,7 @@ impl Fixing<'_> {
         modules: &[(Option<String>, RootModule)],
         platforms: &BTreeSet<Platform>,
         found: &Verification,
-    ) -> Result<Vec<OpError>, CommandError> {
+    ) -> Result<Vec<Diagnostic>, Diagnostic> {
         let is_to_install = |finding: &Finding| finding.remedy() == Remedy::Mend;
         let is_found = |of_modules: bool| {
             let mut to_install = found.findings.iter().filter(|it| is_to_install(it));
@@ -99,7 +99,7 @@ impl Fixing<'_> {
         platforms: &BTreeSet<Platform>,
         kinds: Kinds,
         lock_mode: LockMode,
-    ) -> Result<Vec<OpError>, CommandError> {
+    ) -> Result<Vec<Diagnostic>, Diagnostic> {
         let mut failures = Vec::new();
         let tools = modules.iter().map(|(_, module)| module.tool);
         let networks = networks(self.context, tools, PackagesFrom::Methods)?;
@@ -127,7 +127,7 @@ impl Fixing<'_> {
     }
 }
 
-fn errors(summary: Summary) -> Vec<OpError> {
+fn errors(summary: Summary) -> Vec<Diagnostic> {
     let of_packages = summary.packages.into_iter().filter_map(|it| it.error);
     let of_modules = summary.modules.into_iter().filter_map(|it| it.error);
     of_packages.chain(of_modules).chain(summary.failures).collect()

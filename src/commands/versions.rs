@@ -3,11 +3,10 @@
 use clap::Args;
 
 use crate::commands::context::Context;
-use crate::commands::error::CommandError;
 use crate::commands::package_sources::PackagesFrom;
 use crate::config::ModuleRequest;
 use crate::document::OfferedVersion;
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::{ListedVersions, list_module_versions, list_versions};
 use crate::ui::{JsonReport, Lines, Table, VersionRow};
 
@@ -20,10 +19,7 @@ pub struct VersionsArgs {
 }
 
 impl VersionsArgs {
-    pub(super) async fn run(
-        &self,
-        context: &Context<'_>,
-    ) -> Result<Option<ExitCode>, CommandError> {
+    pub(super) async fn run(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         if ModuleRequest::is_meant(&self.address) {
             return self.list_modules(context).await;
         }
@@ -42,7 +38,7 @@ impl VersionsArgs {
 }
 
 impl VersionsArgs {
-    async fn list_modules(&self, context: &Context<'_>) -> Result<Option<ExitCode>, CommandError> {
+    async fn list_modules(&self, context: &Context<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         let request = context.module(&self.address)?;
         let network = context.network(PackagesFrom::Registries)?;
         let listed = list_module_versions(&network.modules, &request, context.tool).await?;

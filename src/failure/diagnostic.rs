@@ -113,6 +113,14 @@ impl Diagnostic {
         outer
     }
 
+    /// Names the root module in `dir`, which is `None` unless the run has several.
+    #[must_use]
+    pub fn in_root(self, verb: &'static str, dir: Option<&str>) -> Self {
+        let Some(dir) = dir else { return self };
+        let scope = Scope::Root { verb, dir: dir.to_owned() };
+        self.context(format!("cannot {verb} the root module `{dir}`")).with_scope(scope)
+    }
+
     /// Adds a hint after the others.
     #[must_use]
     pub fn hint(self, hint: impl Into<Hint>) -> Self {

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use crate::address::{Hostname, Platform, ProviderAddr};
 use crate::config::ProviderRequest;
 use crate::document::PackageId;
-use crate::failure::with_causes;
-use crate::ops::packages::selection::Candidates;
-use crate::ops::{OpError, PackageFailure};
+use crate::failure::{Diagnostic, with_causes};
+use crate::ops::packages::selection::{Candidates, versions_error};
+use crate::ops::results::outcome::package_error;
 use crate::registry::{DiscoveryClient, ServiceId};
 use crate::secret::RedactedUrl;
 use crate::source::{ChainLink, ReleasePolicy, Source, SourceChain};
@@ -34,7 +34,7 @@ pub struct Explanation {
     /// The version that would be selected without a lock file.
     pub version: Option<Version>,
     /// Why no package was found.
-    pub error: Option<OpError>,
+    pub error: Option<Diagnostic>,
 }
 
 /// An installation method and its answer.
@@ -117,10 +117,10 @@ async fn explained(link: &ChainLink, addr: &ProviderAddr) -> ExplainedMethod {
     method
 }
 
-async fn select(chain: &SourceChain, request: &ExplainRequest) -> Result<Version, OpError> {
+async fn select(chain: &SourceChain, request: &ExplainRequest) -> Result<Version, Diagnostic> {
     let (addr, constraints) = (&request.request.addr, &request.request.constraints);
     let answer = chain.available_versions(addr).await;
-    let answer = answer.map_err(|source| OpError::Versions { addr: addr.clone(), source })?;
+    let answer = answer.map_err(|source| versions_error(addr, source))?;
     let candidates =
         Candidates { source: chain, policy: &request.policy, addr, answer: &answer, locked: None };
     candidates.newest(constraints).await
@@ -132,17 +132,13 @@ async fn find_server(
     request: &ExplainRequest,
     version: Version,
     methods: &mut [ExplainedMethod],
-) -> Result<(), OpError> {
+) -> Result<(), Diagnostic> {
     let id = PackageId {
         addr: request.request.addr.clone(),
         version,
         platform: request.platform.clone(),
     };
-    let failed = |source| OpError::Package {
-        verb: "find",
-        id: Box::new(id.clone()),
-        source: Box::new(PackageFailure::Source(source)),
-    };
+    let failed = |source| package_error("find", &id, source);
     for (link, method) in chain.links().iter().zip(methods) {
         if !method.is_asked {
             continue;

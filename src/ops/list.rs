@@ -8,15 +8,16 @@ use jiff::Timestamp;
 use crate::address::{CallKey, ProviderAddr};
 use crate::config::RootModule;
 use crate::document::{PackageId, Withheld};
+use crate::failure::Diagnostic;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::modules::binding::read_module_lock;
 use crate::ops::modules::place::ModulesPlace;
 use crate::ops::roots::lock_file::read_locks;
-use crate::ops::{Action, ModuleOutcome, OpError, PackageOutcome, Summary};
+use crate::ops::{Action, ModuleOutcome, PackageOutcome, Summary};
 use crate::secret::masked_url;
 use crate::source::{FilesystemMirrorSource, LayoutUse, Source};
 use crate::store::{
-    MirrorInventory, MirrorStore, ModuleInventory, ModuleMirror, PresentCheck, StoreError,
+    MirrorError, MirrorInventory, MirrorStore, ModuleInventory, ModuleMirror, PresentCheck,
     WantedDates,
 };
 use crate::version::Version;
@@ -34,13 +35,13 @@ pub struct ListedPackage {
 }
 
 /// Everything that is locked or installed in `root`: providers, then modules that are not local.
-pub async fn list_root(root: &RootModule) -> Result<Vec<ListedPackage>, OpError> {
+pub async fn list_root(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnostic> {
     let mut listed = list_providers(root).await?;
     listed.extend(list_modules(root)?);
     Ok(listed)
 }
 
-async fn list_providers(root: &RootModule) -> Result<Vec<ListedPackage>, OpError> {
+async fn list_providers(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnostic> {
     let locks = read_locks(root)?;
     let dir = root.data_dir.join("providers");
     let inventory =
@@ -63,7 +64,7 @@ async fn list_providers(root: &RootModule) -> Result<Vec<ListedPackage>, OpError
     Ok(listed)
 }
 
-fn list_modules(root: &RootModule) -> Result<Vec<ListedPackage>, OpError> {
+fn list_modules(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnostic> {
     let lock = read_module_lock(root)?.unwrap_or_default();
     let manifest = ModulesPlace::of(root).read(root.tool)?;
     let is_local = |source: &str| source.is_empty() || source.starts_with('.');
@@ -101,16 +102,15 @@ pub struct ListedMirror {
     pub withheld: Vec<(String, String, Withheld)>,
 }
 
-pub async fn list_mirror(store: &MirrorStore) -> Result<ListedMirror, OpError> {
+pub async fn list_mirror(store: &MirrorStore) -> Result<ListedMirror, Diagnostic> {
     let store = store.clone();
     on_blocking_pool(move || held(&store)).await
 }
 
-fn held(store: &MirrorStore) -> Result<ListedMirror, OpError> {
+fn held(store: &MirrorStore) -> Result<ListedMirror, Diagnostic> {
     let (inventory, modules) = (store.inventory()?, store.module_inventory()?);
     if inventory.is_empty() && modules.is_empty() {
-        let dir = store.root();
-        return Err(OpError::NoMirror { whole: inventory.whole(&dir), dir });
+        return Err(inventory.no_mirror(&store.root()));
     }
     let mut listed = ListedMirror::default();
     let summary = &mut listed.summary;
@@ -147,7 +147,7 @@ impl ListedMirror {
         &mut self,
         mirror: &ModuleMirror,
         modules: &ModuleInventory,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         for addr in &modules.withheld {
             self.withheld.extend(rows_of(addr, mirror.withheld(addr)?));
         }
@@ -164,7 +164,7 @@ impl ListedMirror {
         for (place, file) in &modules.archives {
             let is_redirection = || {
                 let evidence = mirror.evidence_of(file)?;
-                Ok::<_, StoreError>(evidence.file.is_none() && evidence.location.is_some())
+                Ok::<_, MirrorError>(evidence.file.is_none() && evidence.location.is_some())
             };
             if mirror.present_archive(place, PresentCheck::Size)?.is_some() || is_redirection()? {
                 summary.modules.push(module(place, None));

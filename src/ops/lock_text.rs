@@ -1,11 +1,51 @@
 //! Reads lock files, which a repository can replace with links.
 
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::disk::{self, Boundary, BoundaryError, DiskError, LinkedFile};
-use crate::document::MAX_HCL_BYTES;
-use crate::ops::OpError;
+use crate::document::{HclFileError, LOCK_FILE_NAME, MAX_HCL_BYTES};
+use crate::failure::{Diagnostic, ExitCode, hint};
+
+/// Why a lock file of either kind cannot be used.
+#[derive(Debug)]
+pub(in crate::ops) enum LockFileError {
+    /// It cannot be parsed. `name` is what messages call this kind of file.
+    Invalid {
+        name: &'static str,
+        path: PathBuf,
+        source: HclFileError,
+    },
+    Other(Diagnostic),
+}
+
+impl From<DiskError> for LockFileError {
+    fn from(error: DiskError) -> Self {
+        Self::Other(error.into())
+    }
+}
+
+impl From<LockFileError> for Diagnostic {
+    fn from(error: LockFileError) -> Self {
+        match error {
+            LockFileError::Invalid { name, path, source } => {
+                Self::from(source).context(format!("cannot use the {name} `{}`", path.display()))
+            }
+            LockFileError::Other(error) => error,
+        }
+    }
+}
+
+/// The error for a lock file that has to exist.
+pub(in crate::ops) fn no_lock_file(path: &Path) -> Diagnostic {
+    let hint = if path.ends_with(LOCK_FILE_NAME) {
+        hint!("create it with ", ["lock"], " or ", ["install"])
+            .or("use `--chdir DIR` to choose the root module's directory")
+    } else {
+        "pass the path of the file itself, e.g. `infra/.terraform.lock.hcl`".into()
+    };
+    ExitCode::Local.error(format!("the lock file `{}` does not exist", path.display())).hint(hint)
+}
 
 /// The text of a lock file of either kind.
 pub(in crate::ops) struct LockText {
@@ -32,12 +72,19 @@ impl LockText {
         Ok(Some(Self { text: String::from_utf8_lossy(&bytes).replace("\r\n", "\n"), outside }))
     }
 
-    /// `error`, unless it would quote the file at `path` although that is outside the repository
-    /// (promise 5).
-    pub(in crate::ops) fn invalid(self, path: &Path, error: OpError) -> OpError {
-        match self.outside {
-            Some(source) => OpError::InvalidLockOutside { path: path.to_owned(), source },
-            None => error,
-        }
+    /// The error for the file at `path`, which cannot be parsed. It does not quote a file outside
+    /// the repository (promise 5).
+    pub(in crate::ops) fn invalid(
+        self,
+        name: &'static str,
+        path: &Path,
+        source: HclFileError,
+    ) -> LockFileError {
+        let Some(outside) = self.outside else {
+            return LockFileError::Invalid { name, path: path.to_owned(), source };
+        };
+        let error = ExitCode::Local.error(format!("the lock file `{}` is invalid", path.display()));
+        let hint = "files outside the repository are not quoted; for details, replace the link with a copy";
+        LockFileError::Other(error.caused_by(&outside).hint(hint))
     }
 }

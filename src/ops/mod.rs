@@ -6,7 +6,6 @@ mod auth;
 mod blocking;
 mod cache;
 mod effect;
-mod error;
 mod explain;
 mod install;
 mod list;
@@ -17,7 +16,6 @@ pub mod module_mirror;
 mod modules;
 mod outdated;
 mod packages;
-
 mod reporter;
 mod results;
 mod roots;
@@ -27,7 +25,6 @@ mod versions;
 
 pub use auth::browser::BrowserUse;
 pub use auth::dialog::LoginDialog;
-pub use auth::error::LoginError;
 pub use auth::helper::{HELPER_PROGRAM, install_helper};
 pub use auth::login::{LoginOutcome, LoginParts, LoginRequest, TokenFrom, log_in};
 pub use auth::logout::{LogoutOutcome, log_out};
@@ -36,8 +33,6 @@ pub use auth::way::{LoginWay, login_way};
 pub use cache::gc::{CacheGcOutcome, CacheGcRequest, collect_cache_garbage, trim_cache};
 pub use cache::verify::{CacheFinding, VerifiedCache, verify_cache};
 pub use effect::Effect;
-pub(crate) use error::for_all_roots;
-pub use error::{OpError, PackageFailure};
 pub use explain::{
     ExplainRequest, ExplainedHost, ExplainedMethod, Explanation, explain, explain_host,
 };
@@ -58,13 +53,15 @@ pub use mirror::wishes::{
     LockedHosts, MirrorNotes, Wish, WishOptions, notes_of_mirror, wishes_of_lock_file,
     wishes_of_mirror, wishes_of_requests, wishes_of_root,
 };
-pub use modules::error::{ModuleInstallError, ModuleLockGap};
-pub use modules::mismatch::{ModuleMismatch, OtherDirectory};
+pub use modules::binding::ModuleLockGap;
+pub use modules::error::ModuleInstallError;
+pub use modules::mismatch::ModuleMismatch;
 pub use modules::origins::{ModuleOrigins, OfferedModules};
 pub use modules::single::{InstallModuleRequest, install_module};
 pub use modules::versions::{ListedModuleVersions, list_module_versions};
 pub use outdated::modules::OutdatedModule;
 pub use outdated::providers::{HeldBack, OutdatedReport, OutdatedRow, outdated};
+pub use packages::failure::PackageFailure;
 pub use packages::fetch::{Fetcher, PackageSizes, SignaturePolicy};
 pub use packages::prior::LockMode;
 pub use packages::proved_mirror::ProvedMirrorSource;
@@ -86,7 +83,7 @@ pub use verify::fix::{FixMirrorRequest, MissingPackages, fix_mirror};
 pub use verify::installed::{VerifyInstalledRequest, verify_installed};
 pub use verify::lock_file::LockSite;
 pub use verify::locks_read::{MirrorPlace, VerifyLocksRequest};
-pub use verify::mirror::directory::{VerifyMirrorRequest, verify_mirror};
+pub use verify::mirror::directory::{VerifyMirrorError, VerifyMirrorRequest, verify_mirror};
 pub use verify::mirror::facts::KnownArchives;
 pub use verify::mirror::lock_files::verify_mirrored;
 pub use verify::published::{VerifyPublishedRequest, verify_published};

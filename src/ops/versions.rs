@@ -3,8 +3,8 @@
 use crate::address::ProviderAddr;
 use crate::config::ProviderRequest;
 use crate::document::OfferedVersion;
-use crate::ops::OpError;
-use crate::ops::packages::selection::no_matching_version;
+use crate::failure::Diagnostic;
+use crate::ops::packages::selection::{no_matching_version, versions_error};
 use crate::secret::excerpt;
 use crate::source::Source;
 use crate::version::Prereleases;
@@ -22,10 +22,10 @@ pub struct ListedVersions {
 pub async fn list_versions(
     source: &dyn Source,
     request: &ProviderRequest,
-) -> Result<ListedVersions, OpError> {
+) -> Result<ListedVersions, Diagnostic> {
     let addr = &request.addr;
     let answer = source.available_versions(addr).await;
-    let answer = answer.map_err(|source| OpError::Versions { addr: addr.clone(), source })?;
+    let answer = answer.map_err(|source| versions_error(addr, source))?;
     tell_oddities(addr, &answer);
     let allowed = |offer: &&OfferedVersion| {
         request.constraints.is_empty()

@@ -16,7 +16,7 @@ use crate::package::{
 };
 use crate::store::cache_layout::CacheLayout;
 use crate::store::cache_record::CacheRecord;
-use crate::store::{PackageCache, StoreError};
+use crate::store::{CacheError, PackageCache};
 
 /// The entry of one archive. No other process changes it while this value exists.
 #[derive(Debug)]
@@ -60,7 +60,7 @@ impl CacheEntry {
 
     /// The archive, if it exists and matches its digest. A damaged archive is deleted together with
     /// everything derived from it. Blocks, and reads the archive if its stamp does not prove it.
-    pub fn archive(&self) -> Result<Option<IntactArchive>, StoreError> {
+    pub fn archive(&self) -> Result<Option<IntactArchive>, CacheError> {
         let record = self.record();
         let is_sound = |record: &CacheRecord| record.files.is_none() || self.has_unpacked(record);
         let scrutiny = match &record {
@@ -107,7 +107,7 @@ impl CacheEntry {
         &self,
         id: &PackageId,
         locked: &[PackageHash],
-    ) -> Result<Option<(VerifiedPackage, Published)>, StoreError> {
+    ) -> Result<Option<(VerifiedPackage, Published)>, CacheError> {
         let proof = self.record().and_then(|mut record| record.proofs.remove(id));
         let Some(proof) = proof else {
             return Ok(None);
@@ -137,7 +137,7 @@ impl CacheEntry {
         package: &VerifiedPackage,
         published: &Published,
         file: &mut Option<TempFile>,
-    ) -> Result<CachedPackage, StoreError> {
+    ) -> Result<CachedPackage, CacheError> {
         let old = self.record();
         let mut record = match &old {
             Some(record) if file.is_none() && self.has_unpacked(record) => record.clone(),
@@ -163,7 +163,7 @@ impl CacheEntry {
         package: &VerifiedPackage,
         published: &Published,
         file: &mut Option<TempFile>,
-    ) -> Result<KnownContents, StoreError> {
+    ) -> Result<KnownContents, CacheError> {
         let contents = package.known_or_inspected()?;
         let old = self.record();
         let mut record = match &old {
@@ -181,7 +181,7 @@ impl CacheEntry {
     }
 
     /// Compares the archive and the files with the recorded hashes. Changes nothing. Blocks.
-    pub fn damages(&self) -> Result<Vec<CacheDamage>, StoreError> {
+    pub fn damages(&self) -> Result<Vec<CacheDamage>, CacheError> {
         let mut damages = Vec::new();
         let record = self.record();
         let archive = self.layout().archive(self.digest);
@@ -202,7 +202,7 @@ impl CacheEntry {
     /// Drops everything with these `damages`, because a changed file with an unchanged stamp would
     /// otherwise be used. Files are unpacked from the archive again when they are next needed.
     /// Blocks.
-    pub fn drop_damaged(&self, damages: &[CacheDamage]) -> Result<(), StoreError> {
+    pub fn drop_damaged(&self, damages: &[CacheDamage]) -> Result<(), CacheError> {
         let archive = self.layout().archive(self.digest);
         if damages.iter().any(|damage| damage.path == *archive.unchecked()) {
             return self.remove_archive();
@@ -217,7 +217,7 @@ impl CacheEntry {
     }
 
     /// Deletes the entry, including a partial download of its archive. Blocks.
-    pub fn remove(&self) -> Result<(), StoreError> {
+    pub fn remove(&self) -> Result<(), CacheError> {
         self.remove_archive()?;
         if !self.is_read_only() {
             disk::remove_dir_all(&self.layout().partial(self.digest))?;
@@ -227,7 +227,7 @@ impl CacheEntry {
 
     /// Deletes the archive and everything derived from it. The record goes first, so that it never
     /// describes missing files.
-    fn remove_archive(&self) -> Result<(), StoreError> {
+    fn remove_archive(&self) -> Result<(), CacheError> {
         if self.is_read_only() {
             return Ok(());
         }
@@ -250,7 +250,7 @@ impl CacheEntry {
         self.cache.record(self.digest)
     }
 
-    fn write(&self, record: &CacheRecord) -> Result<(), StoreError> {
+    fn write(&self, record: &CacheRecord) -> Result<(), CacheError> {
         self.cache.note_growth();
         let path = self.layout().record(self.digest);
         Ok(disk::write_atomically(&path, record.render().as_bytes())?)
@@ -270,7 +270,7 @@ impl CacheEntry {
         &self,
         package: &VerifiedPackage,
         file: &mut Option<TempFile>,
-    ) -> Result<CacheRecord, StoreError> {
+    ) -> Result<CacheRecord, CacheError> {
         let unpacked = self.layout().unpacked(self.digest);
         let staged = TempDir::create_beside(&unpacked)?;
         let contents = package.unpack(staged.path())?;
@@ -287,7 +287,7 @@ impl CacheEntry {
     }
 
     /// Moves `file` into place as the archive, if there is one, and returns the archive's stamp.
-    fn take(&self, file: &mut Option<TempFile>) -> Result<FileStamp, StoreError> {
+    fn take(&self, file: &mut Option<TempFile>) -> Result<FileStamp, CacheError> {
         let archive = self.layout().archive(self.digest);
         if let Some(file) = file.take() {
             file.persist(&archive)?;
@@ -302,7 +302,7 @@ impl CacheEntry {
         old: Option<&CacheRecord>,
         package: &VerifiedPackage,
         published: &Published,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), CacheError> {
         if self.is_read_only() {
             return Ok(());
         }

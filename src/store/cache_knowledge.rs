@@ -10,7 +10,7 @@ use crate::document::{PackageId, Verdict, Voucher};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::package::KnownContents;
 use crate::store::cache_record::CacheRecord;
-use crate::store::{PackageCache, StoreError};
+use crate::store::{CacheError, PackageCache};
 use crate::version::Version;
 
 impl PackageCache {
@@ -19,7 +19,7 @@ impl PackageCache {
     fn known_contents(
         &self,
         id: &PackageId,
-    ) -> Result<Vec<(Sha256Digest, KnownContents)>, StoreError> {
+    ) -> Result<Vec<(Sha256Digest, KnownContents)>, CacheError> {
         let known = |digest| Some((digest, self.record(digest)?.contents));
         let candidates = self.candidates(id)?.into_iter();
         let is_for_type = |(_, known): &(_, KnownContents)| known.ty == id.addr.ty();
@@ -33,7 +33,7 @@ impl PackageCache {
         addr: &ProviderAddr,
         version: &Version,
         hashes: &[PackageHash],
-    ) -> Result<BTreeSet<Platform>, StoreError> {
+    ) -> Result<BTreeSet<Platform>, CacheError> {
         let mut locked = BTreeSet::new();
         for platform in self.platforms(addr, version)? {
             let id = PackageId { addr: addr.clone(), version: version.clone(), platform };

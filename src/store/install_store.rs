@@ -11,7 +11,7 @@ use crate::document::PackageId;
 use crate::hash::PackageHash;
 use crate::package::{UnpackedPackage, VerifiedPackage, h1_of_directory, plugin_in};
 use crate::store::{
-    CacheEntry, CachedPackage, MirrorInventory, PackageCache, Siblings, StoreError,
+    CacheEntry, CacheError, CachedPackage, MirrorInventory, PackageCache, Siblings,
 };
 
 /// Stores packages as `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`.
@@ -129,7 +129,7 @@ impl InstallStore {
 
     /// Gives the plugin of package `id` its executable bit. If it belongs to another user or is behind
     /// a link (promise 2), a copy replaces the package. Blocks.
-    pub fn make_executable(&self, id: &PackageId) -> Result<(), StoreError> {
+    pub fn make_executable(&self, id: &PackageId) -> Result<(), CacheError> {
         let Some(plugin) = self.unexecutable_plugin(id) else {
             return Ok(());
         };
@@ -149,7 +149,7 @@ impl InstallStore {
         &self,
         id: &PackageId,
         cache: Option<&PackageCache>,
-    ) -> Result<Option<PackageHash>, StoreError> {
+    ) -> Result<Option<PackageHash>, CacheError> {
         if !self.holds(id) {
             return Ok(None);
         }
@@ -159,7 +159,7 @@ impl InstallStore {
     }
 
     /// Unpacks a verified package next to its final place. Blocks, so call it on the blocking pool.
-    pub fn stage(&self, package: &VerifiedPackage) -> Result<InstalledPackage, StoreError> {
+    pub fn stage(&self, package: &VerifiedPackage) -> Result<InstalledPackage, CacheError> {
         let staged = self.staging(package.id())?;
         let h1 = package.unpack(staged.path())?.h1_directory;
         Ok(self.ready(package.id(), h1, Content::Staged(staged)))
@@ -171,7 +171,7 @@ impl InstallStore {
     pub fn stage_unpacked(
         &self,
         package: &UnpackedPackage,
-    ) -> Result<InstalledPackage, StoreError> {
+    ) -> Result<InstalledPackage, CacheError> {
         let staged = self.staging(package.id())?;
         let h1 = package.h1().clone();
         // With `-plugin-dir=.terraform/providers`, a link would replace its own target.
@@ -194,7 +194,7 @@ impl InstallStore {
         package: &VerifiedPackage,
         cached: CachedPackage,
         entry: Arc<CacheEntry>,
-    ) -> Result<InstalledPackage, StoreError> {
+    ) -> Result<InstalledPackage, CacheError> {
         match cached.unpacked {
             None => self.stage(package),
             Some(files) => {
@@ -209,7 +209,7 @@ impl InstallStore {
     }
 
     /// Creates an empty directory next to the place of package `id`.
-    pub(super) fn staging(&self, id: &PackageId) -> Result<TempDir, StoreError> {
+    pub(super) fn staging(&self, id: &PackageId) -> Result<TempDir, CacheError> {
         let target = self.dir(id);
         let staged = TempDir::create_beside(&target)?;
         if let Some(versions) = target.dir() {
@@ -222,7 +222,7 @@ impl InstallStore {
 
 impl InstalledPackage {
     /// Copies the files to the empty directory `to`.
-    pub(super) fn copy_to(&self, to: &RootedPath) -> Result<(), StoreError> {
+    pub(super) fn copy_to(&self, to: &RootedPath) -> Result<(), CacheError> {
         let files: &Path = match &self.content {
             Content::Staged(dir) | Content::Link(dir) => dir.path().unchecked(),
             Content::Cached { files, .. } => files,
@@ -238,7 +238,7 @@ impl InstalledPackage {
 
     /// Installs the package, in place of an older one. A link is replaced, never followed, since it
     /// may point to a cache that other root modules use. Blocks.
-    pub fn place(self) -> Result<(), StoreError> {
+    pub fn place(self) -> Result<(), CacheError> {
         let target = self.store.dir(&self.id);
         let staged = match self.content {
             Content::Cached { .. } => self.staged_from_cache()?,
@@ -256,7 +256,7 @@ impl InstalledPackage {
         Ok(())
     }
 
-    fn staged_from_cache(&self) -> Result<TempDir, StoreError> {
+    fn staged_from_cache(&self) -> Result<TempDir, CacheError> {
         let sibling = self.store.siblings.as_ref().and_then(|it| it.dir(&self.id, &self.h1));
         if let Some(sibling) = sibling {
             let staged = self.store.staging(&self.id)?;
@@ -276,7 +276,7 @@ pub(super) fn copy_unchanged(
     from: &Path,
     h1: &PackageHash,
     to: &TempDir,
-) -> Result<(), StoreError> {
+) -> Result<(), CacheError> {
     disk::copy_tree(from, to.path(), CopyOptions::RESOLVED)?;
     if h1_of_directory(to.path().unchecked())? != *h1 {
         let error = std::io::Error::other("it changed while it was copied");

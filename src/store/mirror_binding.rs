@@ -16,10 +16,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::document::{PackageId, Record, Release, Shasums};
+use crate::failure::ExitCode;
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::package::VerifiedPackage;
 use crate::store::version_proof::is_by_key;
-use crate::store::{FiledRecord, ProofRules, ProvedDocument, ProviderProofs, StoreError};
+use crate::store::{FiledRecord, MirrorError, ProofRules, ProvedDocument, ProviderProofs};
 
 /// What a source says about a package.
 #[derive(Debug, Clone)]
@@ -108,10 +109,13 @@ impl Binding {
         digest: Option<Sha256Digest>,
         records: Vec<FiledRecord>,
         rules: &ProofRules,
-    ) -> Result<Self, StoreError> {
+    ) -> Result<Self, MirrorError> {
         let page = |release: &Arc<Release>| release.shasums.contains(&b'<');
         if offer.release.as_ref().is_some_and(page) {
-            return Err(StoreError::Page(Box::new(id.clone())));
+            let error = ExitCode::Verification.error(format!(
+"the SHA256SUMS document of {id} contains `<`, so a web server could serve it as a page"
+));
+            return Err(error.hint("report it to the provider's publisher").into());
         }
         let is_from_registry = offer.download_url.is_some();
         let counts = is_from_registry || !rules.signers_of(&id.addr).is_empty();
@@ -139,7 +143,7 @@ impl Binding {
         id: &PackageId,
         offer: &Offer,
         digest: Option<Sha256Digest>,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         let name = offer.filename.as_str();
         let of_platform = self.records.iter().filter(|it| it.platform == id.platform);
         let known = of_platform.map(|it| it.record.sha256);
@@ -173,13 +177,21 @@ fn agree(
     filename: &str,
     got: Option<Sha256Digest>,
     expected: Sha256Digest,
-) -> Result<(), StoreError> {
+) -> Result<(), MirrorError> {
     match got {
         Some(other) if other != expected => Err(replaced(filename, got, expected)),
         Some(_) | None => Ok(()),
     }
 }
 
-fn replaced(filename: &str, got: Option<Sha256Digest>, expected: Sha256Digest) -> StoreError {
-    StoreError::Replaced { filename: filename.to_owned(), got, expected }
+/// The error for a version on offer that differs from the mirrored one. `got` is `None` if the source
+/// no longer lists the file.
+fn replaced(filename: &str, got: Option<Sha256Digest>, expected: Sha256Digest) -> MirrorError {
+    let expected = format!("the mirror's records have `{expected}` for `{filename}`");
+    let message = match got {
+        Some(got) => format!("the source announces SHA-256 `{got}`, but {expected}"),
+        None => format!("the source no longer lists the file, but {expected}"),
+    };
+    let hint = "the release was replaced: ask the publisher why, then delete its files in `records` and mirror it again, or restore the old package from a backup";
+    ExitCode::Verification.error(message).hint(hint).into()
 }

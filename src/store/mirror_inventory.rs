@@ -14,6 +14,7 @@ use std::path::{Path, PathBuf};
 use crate::address::{Hostname, Platform, ProviderAddr};
 use crate::disk::{DiskError, Entry, EntryKind, FileTree, Target};
 use crate::document::PackageId;
+use crate::failure::{Diagnostic, ExitCode};
 use crate::hash::Sha256Digest;
 use crate::store::MirrorLayout;
 use crate::store::mirror_layout::{DOWNLOAD_DIR, RECORDS_DIR, WITHHELD_DIR};
@@ -140,7 +141,7 @@ impl MirrorInventory {
 
     /// The mirror of which `root` seems to be only a part, because provider files are on the wrong
     /// level. `self` is the inventory of `root`.
-    pub fn whole(&self, root: &Path) -> Option<PathBuf> {
+    fn whole(&self, root: &Path) -> Option<PathBuf> {
         let is_of_provider = |path: &&PathBuf| {
             let name = path.file_name().unwrap_or_default().to_string_lossy();
             name == "index.json" || name.starts_with("terraform-provider-")
@@ -150,6 +151,21 @@ impl MirrorInventory {
         let depth = file.components().count();
         let whole = root.ancestors().nth(DEPTH_OF_FILES.checked_sub(depth)?)?;
         (whole != root && !whole.as_os_str().is_empty()).then(|| whole.to_owned())
+    }
+
+    /// The error for the directory `root`, if nothing of a mirror was found in it.
+    pub fn no_mirror(&self, root: &Path) -> Diagnostic {
+        let message = format!(
+            "`{}` is not a mirror: it contains no providers, modules or repositories",
+            root.display()
+        );
+        let hint = |whole: PathBuf| {
+            format!(
+                "it seems to be part of the mirror `{}`; verify that directory instead",
+                whole.display()
+            )
+        };
+        ExitCode::Local.error(message).with_hints(self.whole(root).map(hint))
     }
 
     /// Lists what runs of `mirror` wanted.

@@ -17,8 +17,9 @@ use url::Url;
 use crate::address::{Platform, ProviderAddr};
 use crate::disk::RootedPath;
 use crate::document::{PackageId, packed_name};
+use crate::failure::ExitCode;
 use crate::hash::Sha256Digest;
-use crate::store::StoreError;
+use crate::store::MirrorError;
 use crate::version::Version;
 
 /// The directory with the records of a provider's packages, by version. The tools ignore it.
@@ -243,15 +244,22 @@ fn percent_encoded(segments: &[&str]) -> String {
 pub(super) fn check_version_name(
     version: &impl ToString,
     others: &[&str],
-) -> Result<(), StoreError> {
+) -> Result<(), MirrorError> {
     /// Leaves room for a digest and suffixes in the 255 bytes that file systems allow.
     const LONGEST: usize = 150;
     let version = version.to_string();
+    let refused =
+        |message| Err(ExitCode::Verification.error(message).hint("choose another version").into());
     if version.len() + others.concat().len() > LONGEST {
-        return Err(StoreError::LongName);
+        return refused("the name of the package is too long for the files of a mirror");
     }
     let is_document = version.to_ascii_lowercase().strip_suffix(".json").is_some();
-    if is_document { Err(StoreError::VersionLikeDocument) } else { Ok(()) }
+    if is_document {
+        return refused(
+            "the version ends with `.json`, so it would take the name of a document in the mirror",
+        );
+    }
+    Ok(())
 }
 
 #[cfg(test)]

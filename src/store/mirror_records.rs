@@ -7,7 +7,7 @@ use crate::address::{Platform, ProviderAddr};
 use crate::disk::FileTree;
 use crate::document::{JsonError, PackageId, Record, RecordReader};
 use crate::store::provider_files::ProviderFiles;
-use crate::store::{MirrorLayout, StoreError};
+use crate::store::{MirrorError, MirrorLayout};
 use crate::version::Version;
 
 /// Even with many keys, a record is much smaller.
@@ -27,12 +27,12 @@ pub type ProviderRecords = BTreeMap<Version, Vec<FiledRecord>>;
 #[derive(Debug, Default)]
 pub struct ReadRecords {
     pub records: ProviderRecords,
-    pub failures: Vec<(Version, StoreError)>,
+    pub failures: Vec<(Version, MirrorError)>,
 }
 
 impl ReadRecords {
     /// Fails if any record cannot be read.
-    pub fn all(self) -> Result<ProviderRecords, StoreError> {
+    pub fn all(self) -> Result<ProviderRecords, MirrorError> {
         let first = self.failures.into_iter().next();
         first.map_or(Ok(self.records), |(_, error)| Err(error))
     }
@@ -63,18 +63,18 @@ fn read_record(
     tree: &dyn FileTree,
     path: &Path,
     reader: &mut RecordReader,
-) -> Result<Option<Record>, StoreError> {
+) -> Result<Option<Record>, MirrorError> {
     let Some(document) = tree.read(path, RECORD_CAP)? else {
         return Ok(None);
     };
     let record = reader.read(&document);
-    record.map(Some).map_err(|source| StoreError::Document { path: tree.place(path), source })
+    record.map(Some).map_err(|source| MirrorError::Document { path: tree.place(path), source })
 }
 
 /// The error for a record that is about another archive than its name says.
-fn misnamed(path: PathBuf) -> StoreError {
+fn misnamed(path: PathBuf) -> MirrorError {
     let source = JsonError::invalid("sha256", &"the name of the file has another digest");
-    StoreError::Document { path, source }
+    MirrorError::Document { path, source }
 }
 
 impl FiledRecord {

@@ -20,6 +20,7 @@ use parking_lot::Mutex;
 use crate::address::ProviderAddr;
 use crate::disk::{self, DiskError, FileLock, FileTree, LocalCopy, RootedPath, TempDir, TempFile};
 use crate::document::{JsonError, PackageId, Record, RecordReader, Verdict};
+use crate::failure::ExitCode;
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::package::{VerifiedPackage, h1_of_directory, inspect};
 use crate::store::mirror_binding::Binding;
@@ -28,8 +29,8 @@ use crate::store::mirror_layout::check_version_name;
 use crate::store::mirror_records::RECORD_CAP;
 use crate::store::provider_files::ProviderFiles;
 use crate::store::{
-    FiledRecord, MirrorInventory, MirrorLayout, ModuleInventory, ModuleMirror, Offer, ProofRules,
-    ProviderProofs, ReadRecords, StoreError,
+    FiledRecord, MirrorError, MirrorInventory, MirrorLayout, ModuleInventory, ModuleMirror, Offer,
+    ProofRules, ProviderProofs, ReadRecords,
 };
 use crate::version::Version;
 
@@ -155,7 +156,7 @@ impl MirrorStore {
         &self,
         path: &Path,
         parse: impl FnOnce(&[u8]) -> Result<T, JsonError>,
-    ) -> Result<Option<T>, StoreError> {
+    ) -> Result<Option<T>, MirrorError> {
         read_document(&*self.tree, path, parse)
     }
 
@@ -174,7 +175,7 @@ impl MirrorStore {
     }
 
     /// The archive of a package on this machine's disk. Blocks.
-    pub fn fetch_archive(&self, id: &PackageId) -> Result<LocalCopy, StoreError> {
+    pub fn fetch_archive(&self, id: &PackageId) -> Result<LocalCopy, MirrorError> {
         Ok(self.tree.fetch(self.layout.archive(id).unchecked())?)
     }
 
@@ -184,14 +185,14 @@ impl MirrorStore {
     }
 
     /// The records of a provider that can be read. Blocks.
-    pub fn records(&self, addr: &ProviderAddr) -> Result<ReadRecords, StoreError> {
+    pub fn records(&self, addr: &ProviderAddr) -> Result<ReadRecords, MirrorError> {
         Ok(ReadRecords::read(&*self.tree, &self.files(addr)?))
     }
 
     pub(super) fn files<'a>(
         &self,
         addr: &'a ProviderAddr,
-    ) -> Result<ProviderFiles<'a>, StoreError> {
+    ) -> Result<ProviderFiles<'a>, MirrorError> {
         ProviderFiles::list(&*self.tree, addr)
     }
 
@@ -200,7 +201,7 @@ impl MirrorStore {
         &self,
         addr: &ProviderAddr,
         version: &Version,
-    ) -> Result<Vec<FiledRecord>, StoreError> {
+    ) -> Result<Vec<FiledRecord>, MirrorError> {
         self.tree.look_again(self.layout.records_of(addr, version).unchecked());
         let files = ProviderFiles::records_of(&*self.tree, addr, version)?;
         let records = ReadRecords::read(&*self.tree, &files).all()?;
@@ -208,13 +209,13 @@ impl MirrorStore {
     }
 
     /// What the records of a provider prove. Blocks.
-    pub fn proofs(&self, addr: &ProviderAddr) -> Result<ProviderProofs, StoreError> {
+    pub fn proofs(&self, addr: &ProviderAddr) -> Result<ProviderProofs, MirrorError> {
         let records = ReadRecords::read(&*self.tree, &self.files(addr)?);
         Ok(ProviderProofs::new(addr, &self.rules, records.all()?))
     }
 
     /// Like [`Self::proofs`], with what other processes have just written. Blocks.
-    pub fn proofs_now(&self, addr: &ProviderAddr) -> Result<ProviderProofs, StoreError> {
+    pub fn proofs_now(&self, addr: &ProviderAddr) -> Result<ProviderProofs, MirrorError> {
         self.tree.look_again(self.layout.records_dir(addr).unchecked());
         self.proofs(addr)
     }
@@ -243,7 +244,7 @@ impl MirrorStore {
         &self,
         id: &PackageId,
         before: &ProviderProofs,
-    ) -> Result<Option<KeptPackage>, StoreError> {
+    ) -> Result<Option<KeptPackage>, MirrorError> {
         let mut records = self.records_of(&id.addr, &id.version)?;
         let known = before.records_of(&id.version);
         records.retain(|it| !known.contains(it));
@@ -264,7 +265,7 @@ impl MirrorStore {
         &self,
         id: &PackageId,
         proofs: &ProviderProofs,
-    ) -> Result<Option<KeptPackage>, StoreError> {
+    ) -> Result<Option<KeptPackage>, MirrorError> {
         let (Some(kept), Some(record)) = (self.present(id, proofs), proofs.record_of(id)) else {
             return Ok(None);
         };
@@ -290,7 +291,7 @@ impl MirrorStore {
         _lock: &MirrorLock,
         id: &PackageId,
         proofs: &ProviderProofs,
-    ) -> Result<bool, StoreError> {
+    ) -> Result<bool, MirrorError> {
         let Some(record) = proofs.proved_record(id).filter(|_| self.has_archive(id)) else {
             return Ok(false);
         };
@@ -330,7 +331,7 @@ impl MirrorStore {
         offer: &Offer,
         digest: Option<Sha256Digest>,
         known: &ProviderProofs,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         let records = known.records_of(&id.version).to_vec();
         Binding::of(id, offer, digest, records, &self.rules).map(drop)
     }
@@ -342,7 +343,7 @@ impl MirrorStore {
         package: &VerifiedPackage,
         file: TempFile,
         (offer, record): (&Offer, &Record),
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         let id = package.id();
         check_version_name(&id.version, &[id.addr.ty(), &id.platform.to_string()])?;
         // Another process may have changed the mirror, and the first comparison was made before the
@@ -358,7 +359,11 @@ impl MirrorStore {
             let staged = TempDir::create_beside(&target)?;
             package.unpack(staged.path())?;
             if let Some(name) = Self::page_in(staged.path().unchecked())? {
-                return Err(StoreError::UnpackedPage { name });
+                let error = ExitCode::Verification.error(format!(
+"the package has to be stored unpacked, but a web server could show or run its file `{name}`"
+));
+                let hint = "choose a version without upper-case letters, or mirror it to a bucket";
+                return Err(error.hint(hint).into());
             }
             staged.persist(&target)?;
         }
@@ -382,14 +387,14 @@ impl MirrorStore {
         Ok(disk::stamps_below(dir)?.into_keys().find(|path| !path.split('/').all(is_plain)))
     }
 
-    pub(super) fn write_record(&self, id: &PackageId, record: &Record) -> Result<(), StoreError> {
+    pub(super) fn write_record(&self, id: &PackageId, record: &Record) -> Result<(), MirrorError> {
         let (path, document) = self.rendered(id, record)?;
         Ok(self.tree.write(&path, document.as_bytes())?)
     }
 
     /// A record's path and document. Fails if the document is too large to be read again, which a record
     /// from another mirror can cause.
-    fn rendered(&self, id: &PackageId, record: &Record) -> Result<(PathBuf, String), StoreError> {
+    fn rendered(&self, id: &PackageId, record: &Record) -> Result<(PathBuf, String), MirrorError> {
         let path = self.layout.record(id, record.sha256).unchecked().to_owned();
         let document = record.render();
         if document.len() as u64 > RECORD_CAP
@@ -424,7 +429,7 @@ impl MirrorStore {
 
     /// Locks the mirror for changes to its documents; `None` if another process holds the lock. Creates
     /// the mirror's directory.
-    pub fn try_lock(&self) -> Result<Option<MirrorLock>, StoreError> {
+    pub fn try_lock(&self) -> Result<Option<MirrorLock>, MirrorError> {
         let Some(file) = self.lock_file() else {
             return Ok(Some(MirrorLock { _lock: None }));
         };
@@ -439,7 +444,7 @@ impl MirrorStore {
 
     /// Keeps runs from changing the mirror; `None` as long as another process does. All documents should be
     /// right then. During a run, the views lack what it has added last.
-    pub fn try_pause(&self) -> Result<Option<MirrorPause>, StoreError> {
+    pub fn try_pause(&self) -> Result<Option<MirrorPause>, MirrorError> {
         let Some(file) = self.lock_file() else {
             return Ok(Some(MirrorPause { _lock: None }));
         };
@@ -459,10 +464,10 @@ pub fn read_document<T>(
     tree: &dyn FileTree,
     path: &Path,
     parse: impl FnOnce(&[u8]) -> Result<T, JsonError>,
-) -> Result<Option<T>, StoreError> {
+) -> Result<Option<T>, MirrorError> {
     let document = tree.read(path, DOCUMENT_CAP)?.map(|bytes| parse(&bytes));
     let place = || tree.place(path);
-    document.transpose().map_err(|source| StoreError::Document { path: place(), source })
+    document.transpose().map_err(|source| MirrorError::Document { path: place(), source })
 }
 
 /// The `h1:` hash of an archive; `None` if the package is not valid. Blocks.

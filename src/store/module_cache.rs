@@ -27,7 +27,7 @@ use crate::document::PackageIdentity;
 use crate::hash::Sha256Digest;
 use crate::store::cache_layout::{CacheLayout, digest_of};
 use crate::store::module_record::{ModuleCacheRecord, identity_of, name_of};
-use crate::store::{CacheDamage, PackageCache, StoreError};
+use crate::store::{CacheDamage, CacheError, PackageCache};
 
 /// A record is one line of text.
 const RECORD_CAP: u64 = 1 << 20;
@@ -119,7 +119,7 @@ impl ModuleCache {
         key: ModuleKey,
         identity: &PackageIdentity,
         dest: &RootedPath,
-    ) -> Result<bool, StoreError> {
+    ) -> Result<bool, CacheError> {
         let record = self.record(key, identity);
         let Some(record) = record.filter(|_| !self.cache.is_shared()) else {
             return Ok(false);
@@ -141,7 +141,7 @@ impl ModuleCache {
         if self.damage(key, identity)?.is_none() {
             drop(lock);
             // The problem is at the destination, or the tree was replaced just now.
-            return copied.map(|_| false).map_err(StoreError::from);
+            return copied.map(|_| false).map_err(CacheError::from);
         }
         tracing::info!(
             "a package of `{}` in the package cache is damaged and will be downloaded again",
@@ -160,7 +160,7 @@ impl ModuleCache {
         source: &str,
         identity: &PackageIdentity,
         tree: &Path,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), CacheError> {
         let Some(place) = self.tree(key, identity) else {
             return Ok(());
         };
@@ -191,7 +191,7 @@ impl ModuleCache {
         &self,
         key: ModuleKey,
         identity: &PackageIdentity,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), CacheError> {
         let Some(name) = name_of(identity) else {
             return Ok(());
         };
@@ -208,7 +208,7 @@ impl ModuleCache {
         &self,
         key: ModuleKey,
         identity: &PackageIdentity,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), CacheError> {
         match self.noted(key) {
             Some(_) => Ok(()),
             None => self.note_latest(key, identity),
@@ -217,7 +217,7 @@ impl ModuleCache {
 
     /// Deletes unreadable notes about the current package of a source, and returns what they
     /// contained. Blocks.
-    pub fn drop_damaged_notes(&self) -> Result<Vec<CacheDamage>, StoreError> {
+    pub fn drop_damaged_notes(&self) -> Result<Vec<CacheDamage>, CacheError> {
         let mut damages = Vec::new();
         for key in self.keys()? {
             let path = self.dir(key).join(LATEST);
@@ -239,7 +239,7 @@ impl ModuleCache {
     }
 
     /// Facts about all packages, by key and identity. Blocks.
-    pub fn facts(&self) -> Result<Vec<CachedModule>, StoreError> {
+    pub fn facts(&self) -> Result<Vec<CachedModule>, CacheError> {
         let mut found = Vec::new();
         for key in self.keys()? {
             for name in disk::file_names(self.dir(key).unchecked())? {
@@ -256,7 +256,7 @@ impl ModuleCache {
         &self,
         key: ModuleKey,
         identity: &PackageIdentity,
-    ) -> Result<Option<CacheDamage>, StoreError> {
+    ) -> Result<Option<CacheDamage>, CacheError> {
         let _lock = self.lock(key)?;
         let damage = self.damage(key, identity)?;
         if damage.is_some() {
@@ -269,7 +269,7 @@ impl ModuleCache {
         &self,
         key: ModuleKey,
         identity: &PackageIdentity,
-    ) -> Result<Option<CacheDamage>, StoreError> {
+    ) -> Result<Option<CacheDamage>, CacheError> {
         let (Some(record), Some(path)) = (self.record(key, identity), self.tree(key, identity))
         else {
             return Ok(None);
@@ -285,14 +285,14 @@ impl ModuleCache {
         }))
     }
 
-    pub fn remove(&self, key: ModuleKey, identity: &PackageIdentity) -> Result<(), StoreError> {
+    pub fn remove(&self, key: ModuleKey, identity: &PackageIdentity) -> Result<(), CacheError> {
         let _lock = self.lock(key)?;
         self.drop_locked(key, identity)
     }
 
     /// Removes leftovers of killed processes and trees without a record, and returns their number.
     /// Blocks.
-    pub(super) fn remove_leftovers(&self) -> Result<usize, StoreError> {
+    pub(super) fn remove_leftovers(&self) -> Result<usize, CacheError> {
         let mut removed = 0;
         for key in self.keys()? {
             let dir = self.dir(key);
@@ -332,7 +332,7 @@ impl ModuleCache {
         ModuleCacheRecord::parse(&bytes).filter(|record| record.identity == *identity)
     }
 
-    fn keys(&self) -> Result<Vec<ModuleKey>, StoreError> {
+    fn keys(&self) -> Result<Vec<ModuleKey>, CacheError> {
         let dir = self.layout().modules();
         if !dir.unchecked().is_dir() {
             return Ok(Vec::new());
@@ -361,7 +361,7 @@ impl ModuleCache {
     }
 
     /// Deletes the record first, so that it never describes missing files.
-    fn drop_locked(&self, key: ModuleKey, identity: &PackageIdentity) -> Result<(), StoreError> {
+    fn drop_locked(&self, key: ModuleKey, identity: &PackageIdentity) -> Result<(), CacheError> {
         disk::remove_dir_all(&self.record_path(key, identity))?;
         if let Some(tree) = self.tree(key, identity) {
             disk::remove_dir_all(&tree)?;
@@ -369,7 +369,7 @@ impl ModuleCache {
         Ok(())
     }
 
-    fn lock(&self, key: ModuleKey) -> Result<FileLock, StoreError> {
+    fn lock(&self, key: ModuleKey) -> Result<FileLock, CacheError> {
         let waiting = || tracing::warn!("waiting for another process that uses the package cache");
         let lock = FileLock::exclusive(&self.layout().lock(key.0), waiting);
         Ok(lock?)

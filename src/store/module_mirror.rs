@@ -18,9 +18,10 @@ use crate::disk::{self, DiskError, FileTree, TempFile};
 use crate::document::{
     AvailableModuleVersions, JsonError, KeptFile, ModuleDownloadResponse, ModuleEvidence,
 };
+use crate::failure::{Diagnostic, ExitCode};
 use crate::hash::Sha256Digest;
 use crate::store::mirror_layout::check_version_name;
-use crate::store::{MirrorLock, PresentCheck, StoreError, read_document};
+use crate::store::{MirrorError, MirrorLock, PresentCheck, read_document};
 use crate::version::ModuleVersion;
 
 /// The longest location of a module. Web servers limit the headers that contain it.
@@ -130,7 +131,7 @@ impl ModuleMirror {
         &self,
         path: &Path,
         parse: impl FnOnce(&[u8]) -> Result<T, JsonError>,
-    ) -> Result<Option<T>, StoreError> {
+    ) -> Result<Option<T>, MirrorError> {
         read_document(&*self.tree, path, parse)
     }
 
@@ -140,7 +141,7 @@ impl ModuleMirror {
         addr: &ModuleAddr,
         version: &ModuleVersion,
         check: PresentCheck,
-    ) -> Result<Option<ModuleEvidence>, StoreError> {
+    ) -> Result<Option<ModuleEvidence>, MirrorError> {
         let dir = self.version_dir(addr, version);
         if self.tree.size(&dir.join(DOWNLOAD_NAME))?.is_none() {
             return Ok(None);
@@ -157,10 +158,10 @@ impl ModuleMirror {
         version: &ModuleVersion,
         archive: TempFile,
         evidence: &ModuleEvidence,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         check_version_name(version, &[])?;
         let dir = self.version_dir(addr, version);
-        let answer = download_answer(evidence).ok_or(StoreError::ModuleLocation)?;
+        let answer = download_answer(evidence).ok_or_else(unservable_location)?;
         self.tree.put(archive, &dir.join(ARCHIVE_NAME))?;
         self.tree.write(&dir.join(EVIDENCE_NAME), evidence.render().as_bytes())?;
         self.tree.write(&dir.join(DOWNLOAD_NAME), answer.as_bytes())?;
@@ -169,7 +170,7 @@ impl ModuleMirror {
 
     /// Rewrites the file `download` of the version in `dir` from its evidence. Deletes an
     /// unreadable list of versions, which can be created again from the existing versions. Blocks.
-    pub fn restate(&self, _: &MirrorLock, dir: &Path) -> Result<(), StoreError> {
+    pub fn restate(&self, _: &MirrorLock, dir: &Path) -> Result<(), MirrorError> {
         let evidence = self.evidence_in(dir)?;
         if evidence.file.is_some()
             && let Some(answer) = download_answer(&evidence)
@@ -177,7 +178,7 @@ impl ModuleMirror {
             self.tree.write(&dir.join(DOWNLOAD_NAME), answer.as_bytes())?;
         }
         let list = dir.with_file_name(VERSIONS_NAME);
-        if matches!(self.versions_in(&list), Err(StoreError::Document { .. })) {
+        if matches!(self.versions_in(&list), Err(MirrorError::Document { .. })) {
             self.tree.remove(&list)?;
         }
         Ok(())
@@ -189,7 +190,7 @@ impl ModuleMirror {
         addr: &ModuleAddr,
         version: &ModuleVersion,
         evidence: &ModuleEvidence,
-    ) -> Result<bool, StoreError> {
+    ) -> Result<bool, MirrorError> {
         let download = self.version_dir(addr, version).join(DOWNLOAD_NAME);
         let is_there = |answer: String| self.tree.holds(&download, answer.as_bytes());
         Ok(self.listed(addr)?.contains(&version.normal())
@@ -197,7 +198,7 @@ impl ModuleMirror {
     }
 
     /// The versions in the list of a module; empty if the list does not exist.
-    pub fn listed(&self, addr: &ModuleAddr) -> Result<Vec<ModuleVersion>, StoreError> {
+    pub fn listed(&self, addr: &ModuleAddr) -> Result<Vec<ModuleVersion>, MirrorError> {
         self.versions_in(&self.module_dir(addr).join(VERSIONS_NAME))
     }
 
@@ -208,7 +209,7 @@ impl ModuleMirror {
         lock: &MirrorLock,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         /// Other processes may go on adding and removing versions.
         const TRIES: usize = 20;
         for _ in 0..TRIES {
@@ -232,7 +233,7 @@ impl ModuleMirror {
         &self,
         addr: &ModuleAddr,
         listed: &[ModuleVersion],
-    ) -> Result<Vec<ModuleVersion>, StoreError> {
+    ) -> Result<Vec<ModuleVersion>, MirrorError> {
         let mut unlisted = Vec::new();
         for version in self.stored_versions(addr)? {
             if !listed.contains(&version)
@@ -249,7 +250,7 @@ impl ModuleMirror {
         &self,
         addr: &ModuleAddr,
         versions: Vec<ModuleVersion>,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         let list = AvailableModuleVersions::of_mirror(versions);
         let path = self.module_dir(addr).join(VERSIONS_NAME);
         Ok(self.tree.write(&path, list.render().as_bytes())?)
@@ -260,7 +261,7 @@ impl ModuleMirror {
         &self,
         place: &PackagePlace,
         check: PresentCheck,
-    ) -> Result<Option<ModuleEvidence>, StoreError> {
+    ) -> Result<Option<ModuleEvidence>, MirrorError> {
         let archive = self.archive(place);
         self.present(&evidence_beside(&archive), &archive, check)
     }
@@ -272,7 +273,7 @@ impl ModuleMirror {
         place: &PackagePlace,
         archive: TempFile,
         evidence: &ModuleEvidence,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         let path = self.archive(place);
         self.tree.put(archive, &path)?;
         self.tree.write(&evidence_beside(&path), evidence.render().as_bytes())?;
@@ -296,7 +297,7 @@ impl ModuleMirror {
         _: &MirrorLock,
         file: &Path,
         evidence: &ModuleEvidence,
-    ) -> Result<bool, StoreError> {
+    ) -> Result<bool, MirrorError> {
         let Some(kept) = evidence.file.filter(|_| matches!(self.tree.size(file), Ok(Some(_))))
         else {
             return Ok(false);
@@ -314,20 +315,20 @@ impl ModuleMirror {
         _: &MirrorLock,
         place: &PackagePlace,
         evidence: &ModuleEvidence,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         let path = evidence_beside(&self.archive(place));
         Ok(self.tree.write(&path, evidence.render().as_bytes())?)
     }
 
     /// The evidence in the directory of a module's version or of a repository; empty if there is
     /// none. Blocks.
-    pub fn evidence_in(&self, dir: &Path) -> Result<ModuleEvidence, StoreError> {
+    pub fn evidence_in(&self, dir: &Path) -> Result<ModuleEvidence, MirrorError> {
         let evidence = self.document(&dir.join(EVIDENCE_NAME), ModuleEvidence::parse)?;
         Ok(evidence.unwrap_or_default())
     }
 
     /// The evidence of an archive or a redirect; empty if it does not exist. Blocks.
-    pub fn evidence_of(&self, file: &Path) -> Result<ModuleEvidence, StoreError> {
+    pub fn evidence_of(&self, file: &Path) -> Result<ModuleEvidence, MirrorError> {
         let evidence = self.document(&evidence_beside(file), ModuleEvidence::parse)?;
         Ok(evidence.unwrap_or_default())
     }
@@ -340,7 +341,7 @@ impl ModuleMirror {
         place: &PackagePlace,
         url: Option<&str>,
         asked: Sha256Digest,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         let dir = self.repository(place);
         let mut evidence = self.evidence_in(&dir)?;
         let is_new = url.is_some_and(|url| evidence.add_source(url));
@@ -352,7 +353,7 @@ impl ModuleMirror {
     }
 
     /// The versions in a list; empty if it does not exist.
-    fn versions_in(&self, list: &Path) -> Result<Vec<ModuleVersion>, StoreError> {
+    fn versions_in(&self, list: &Path) -> Result<Vec<ModuleVersion>, MirrorError> {
         let answer = self.document(list, AvailableModuleVersions::parse_own)?;
         Ok(answer.map(|answer| answer.versions).unwrap_or_default())
     }
@@ -362,7 +363,7 @@ impl ModuleMirror {
         evidence: &Path,
         file: &Path,
         check: PresentCheck,
-    ) -> Result<Option<ModuleEvidence>, StoreError> {
+    ) -> Result<Option<ModuleEvidence>, MirrorError> {
         let Some(evidence) = self.document(evidence, ModuleEvidence::parse)? else {
             return Ok(None);
         };
@@ -378,7 +379,7 @@ impl ModuleMirror {
         file: &Path,
         kept: &KeptFile,
         check: PresentCheck,
-    ) -> Result<bool, StoreError> {
+    ) -> Result<bool, MirrorError> {
         if self.tree.size(file)? != Some(kept.size) {
             return Ok(false);
         }
@@ -430,6 +431,14 @@ fn evidence_beside(archive: &Path) -> PathBuf {
     let mut name = archive.file_name().unwrap_or_default().to_owned();
     name.push(EVIDENCE_SUFFIX);
     archive.with_file_name(name)
+}
+
+/// The error for a module whose directory in its package cannot be part of a URL.
+pub fn unservable_location() -> Diagnostic {
+    let message = "the path of the module in its package is too long, or has characters that a web server cannot serve";
+    let hint =
+        "report it to the module's publisher; if it came from another mirror, verify that one";
+    ExitCode::Verification.error(message).hint(hint)
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use crate::address::{ModuleAddr, PackageDir, Tool};
 use crate::disk::{self, RootedPath};
 use crate::document::PackageIdentity;
 use crate::store::module_cache::ModuleKey;
-use crate::store::{PackageCache, StoreError};
+use crate::store::{CacheError, PackageCache};
 use crate::version::ModuleVersion;
 
 const FORMAT_VERSION: &str = "1.0";
@@ -58,7 +58,7 @@ impl ModuleReleases {
         &self,
         addr: &ModuleAddr,
         tool: Tool,
-    ) -> Result<Vec<ModuleVersion>, StoreError> {
+    ) -> Result<Vec<ModuleVersion>, CacheError> {
         let dir = self.dir(addr, tool);
         if !dir.unchecked().is_dir() {
             return Ok(Vec::new());
@@ -101,7 +101,7 @@ impl ModuleReleases {
         tool: Tool,
         version: &ModuleVersion,
         release: &ModuleRelease,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), CacheError> {
         let document = Document {
             format_version: FORMAT_VERSION.to_owned(),
             address: addr.to_string(),

@@ -34,7 +34,7 @@ use crate::package::{Enforcement, Revocations};
 use crate::store::cache_layout::{CacheLayout, digest_of};
 use crate::store::cache_record::CacheRecord;
 use crate::store::installed_note::InstalledNotes;
-use crate::store::{CacheEntry, CachedModule, ModuleCache, ModuleReleases, StoreError};
+use crate::store::{CacheEntry, CacheError, CachedModule, ModuleCache, ModuleReleases};
 use crate::version::Version;
 
 /// A record for thousands of files has a few hundred kilobytes.
@@ -101,7 +101,7 @@ impl CachedFacts {
 
 impl PackageCache {
     /// Opens the cache in `dir`, and creates it if it is missing. An existing one may be read-only.
-    pub fn open(dir: impl Into<PathBuf>) -> Result<Self, StoreError> {
+    pub fn open(dir: impl Into<PathBuf>) -> Result<Self, CacheError> {
         let layout = CacheLayout::new(dir.into());
         layout.root().refuse_links()?;
         layout.parts().iter().try_for_each(RootedPath::refuse_all_links)?;
@@ -180,7 +180,7 @@ impl PackageCache {
     /// Creates a cache in a new hidden directory in `dir`, which is created if it is missing. It is
     /// deleted with the last handle to the cache or one of its entries. Partial downloads stay in
     /// `dir`. Blocks.
-    pub fn temporary_in(dir: &Path) -> Result<Self, StoreError> {
+    pub fn temporary_in(dir: &Path) -> Result<Self, CacheError> {
         let temporary = TempDir::create_private_in(&RootedPath::new(dir))?;
         let cache = Self::open(temporary.path().unchecked())?;
         Ok(Self { temporary: Some(Arc::new(temporary)), ..cache })
@@ -212,7 +212,7 @@ impl PackageCache {
     }
 
     /// Locks the entry of `digest`, which need not exist; `None` if another process holds the lock.
-    pub fn try_entry(&self, digest: Sha256Digest) -> Result<Option<CacheEntry>, StoreError> {
+    pub fn try_entry(&self, digest: Sha256Digest) -> Result<Option<CacheEntry>, CacheError> {
         let lock = FileLock::try_exclusive(&self.layout.lock(digest));
         let lock = match lock {
             Err(error) if self.is_only_readable(&error, digest) => Some(None),
@@ -222,7 +222,7 @@ impl PackageCache {
     }
 
     /// Locks the entry of `digest`, and waits if another process holds the lock. Blocks.
-    pub fn entry(&self, digest: Sha256Digest) -> Result<CacheEntry, StoreError> {
+    pub fn entry(&self, digest: Sha256Digest) -> Result<CacheEntry, CacheError> {
         let waiting = || tracing::warn!("waiting for another process that uses the package cache");
         let lock = match FileLock::exclusive(&self.layout.lock(digest), waiting) {
             Err(error) if self.is_only_readable(&error, digest) => None,
@@ -237,7 +237,7 @@ impl PackageCache {
     }
 
     /// The known archives of package `id`. Blocks.
-    pub fn candidates(&self, id: &PackageId) -> Result<Vec<Sha256Digest>, StoreError> {
+    pub fn candidates(&self, id: &PackageId) -> Result<Vec<Sha256Digest>, CacheError> {
         let names = names_in(self.layout.index(id).unchecked())?;
         Ok(names.iter().filter_map(|name| digest_of(name, "")).collect())
     }
@@ -247,14 +247,14 @@ impl PackageCache {
         &self,
         addr: &ProviderAddr,
         version: &Version,
-    ) -> Result<Vec<Platform>, StoreError> {
+    ) -> Result<Vec<Platform>, CacheError> {
         let names = names_in(self.layout.index_of_version(addr, version).unchecked())?;
         Ok(names.iter().filter_map(|name| name.parse().ok()).collect())
     }
 
     /// Copies an archive to a [shared](Self::is_shared) cache, unless it already has one.
     /// Blocks.
-    pub fn lend(&self, digest: Sha256Digest, archive: &Path) -> Result<(), StoreError> {
+    pub fn lend(&self, digest: Sha256Digest, archive: &Path) -> Result<(), CacheError> {
         if !self.has_archive(digest) {
             let target = self.layout.archive(digest);
             let copy = TempFile::create_beside(&target)?;
@@ -265,12 +265,12 @@ impl PackageCache {
     }
 
     /// Facts about everything in the cache. Blocks.
-    pub fn contents(&self) -> Result<CacheContents, StoreError> {
+    pub fn contents(&self) -> Result<CacheContents, CacheError> {
         Ok(CacheContents { archives: self.facts()?, modules: self.modules().facts()? })
     }
 
     /// Facts about all entries, by digest. Blocks.
-    pub fn facts(&self) -> Result<Vec<CachedFacts>, StoreError> {
+    pub fn facts(&self) -> Result<Vec<CachedFacts>, CacheError> {
         let mut digests = Vec::new();
         for (dir, suffix) in [
             (self.layout.records(), ".json"),
@@ -288,7 +288,7 @@ impl PackageCache {
     }
 
     /// Removes leftovers of killed processes and returns their number. Blocks.
-    pub fn remove_leftovers(&self) -> Result<usize, StoreError> {
+    pub fn remove_leftovers(&self) -> Result<usize, CacheError> {
         let removed = self.remove_temporaries()? + self.modules().remove_leftovers()?;
         self.installed.remove_orphans();
         Ok(removed)
@@ -296,7 +296,7 @@ impl PackageCache {
 
     /// Removes the temporary files and directories that killed processes left beside providers, and
     /// returns their number. Blocks.
-    pub fn remove_temporaries(&self) -> Result<usize, StoreError> {
+    pub fn remove_temporaries(&self) -> Result<usize, CacheError> {
         let layout = &self.layout;
         let dirs =
             [layout.root().clone(), layout.archives(), layout.unpacked_dirs(), layout.records()];

@@ -23,7 +23,7 @@ use crate::hash::PackageHash;
 use crate::package::plugin_in;
 use crate::store::install_store::copy_unchanged;
 use crate::store::installed_note::key_of_new;
-use crate::store::{InstallStore, InstalledPackage, PackageCache, StoreError};
+use crate::store::{CacheError, InstallStore, InstalledPackage, PackageCache};
 
 /// How to treat an entry if the lock file has no hash to check it with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -82,7 +82,7 @@ impl PluginCache {
 
     /// Locks the entry of package `id`, which need not exist, in the same way as the tool that owns
     /// the plugin cache; `None` if another process holds the lock.
-    pub fn try_lock(&self, id: &PackageId) -> Result<Option<EntryLock>, StoreError> {
+    pub fn try_lock(&self, id: &PackageId) -> Result<Option<EntryLock>, CacheError> {
         if self.tool == Tool::Terraform {
             return Ok(Some(EntryLock { _lock: None }));
         }
@@ -103,7 +103,7 @@ impl PluginCache {
         id: &PackageId,
         package: &InstalledPackage,
         cache: Option<&PackageCache>,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), CacheError> {
         if self.hash(id, cache).as_ref() == Some(package.h1()) {
             return Ok(());
         }
@@ -127,7 +127,7 @@ impl PluginCache {
         id: &PackageId,
         h1: &PackageHash,
         store: &InstallStore,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), CacheError> {
         let (entry, place) = (self.entries.dir(id), store.dir(id));
         // After a failure, `InstallStore::make_executable` replaces the link with a copy.
         if let Some(plugin) = self.entries.unexecutable_plugin(id)

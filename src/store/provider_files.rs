@@ -7,7 +7,7 @@ use crate::address::{Platform, ProviderAddr};
 use crate::disk::FileTree;
 use crate::document::PackageId;
 use crate::hash::Sha256Digest;
-use crate::store::{MirrorLayout, StoreError, ViewSubject};
+use crate::store::{MirrorError, MirrorLayout, ViewSubject};
 use crate::version::Version;
 
 /// A record's version, platform and digest.
@@ -20,7 +20,7 @@ pub(super) struct ProviderFiles<'a> {
 }
 
 impl<'a> ProviderFiles<'a> {
-    pub(super) fn list(tree: &dyn FileTree, addr: &'a ProviderAddr) -> Result<Self, StoreError> {
+    pub(super) fn list(tree: &dyn FileTree, addr: &'a ProviderAddr) -> Result<Self, MirrorError> {
         let layout = MirrorLayout::new("");
         let dirs = BTreeSet::from(
             [layout.provider_dir(addr), layout.network_dir(addr)]
@@ -40,7 +40,7 @@ impl<'a> ProviderFiles<'a> {
         tree: &dyn FileTree,
         addr: &'a ProviderAddr,
         version: &Version,
-    ) -> Result<Self, StoreError> {
+    ) -> Result<Self, MirrorError> {
         let paths = tree.files(MirrorLayout::new("").records_of(addr, version).unchecked())?;
         Ok(Self { addr, paths })
     }

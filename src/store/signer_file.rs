@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use crate::disk::{self, FileLock, RootedPath};
 use crate::document::KnownSigners;
-use crate::store::StoreError;
+use crate::failure::{Diagnostic, ExitCode};
 
 /// A line has about 100 bytes.
 const FILE_CAP: u64 = 16 << 20;
@@ -30,16 +30,23 @@ impl SignerFile {
     }
 
     /// Reads the list, which must exist. Blocks.
-    pub fn existing(&self) -> Result<KnownSigners, StoreError> {
+    pub fn existing(&self) -> Result<KnownSigners, Diagnostic> {
         let bytes = disk::read_capped(&self.path, FILE_CAP)?;
         let known = KnownSigners::parse(&String::from_utf8_lossy(&bytes));
-        known.map_err(|source| StoreError::SignerList { path: self.path.clone(), source })
+        known.map_err(|error| {
+            let path = self.path.display();
+            let message = format!("cannot use the list of signing keys `{path}`");
+            let hint = format!(
+                "fix the line; without `{path}`, the first keys that are seen would be trusted"
+            );
+            ExitCode::Local.error(message).caused_by(&error).hint(hint)
+        })
     }
 
     /// Reads the list; empty if the file does not exist. Blocks.
     ///
     /// An unreadable file is an error, since otherwise any key would be trusted.
-    pub fn read(&self) -> Result<KnownSigners, StoreError> {
+    pub fn read(&self) -> Result<KnownSigners, Diagnostic> {
         if !self.path.exists() {
             return Ok(KnownSigners::default());
         }
@@ -47,7 +54,7 @@ impl SignerFile {
     }
 
     /// Adds missing keys to the list; `None` if another process holds the lock. Blocks.
-    pub fn try_add(&self, new: &KnownSigners) -> Result<Option<()>, StoreError> {
+    pub fn try_add(&self, new: &KnownSigners) -> Result<Option<()>, Diagnostic> {
         let path = RootedPath::of_file(&self.path);
         let dir = path.unchecked().parent().filter(|dir| !dir.as_os_str().is_empty());
         if let Some(dir) = dir.filter(|dir| dir.is_dir()) {
@@ -70,7 +77,7 @@ impl SignerFile {
     }
 
     /// The list combined with `new`; `None` if nothing changes.
-    fn with(&self, new: &KnownSigners) -> Result<Option<KnownSigners>, StoreError> {
+    fn with(&self, new: &KnownSigners) -> Result<Option<KnownSigners>, Diagnostic> {
         let known = self.read()?;
         let mut joined = known.clone();
         joined.merge(new);

@@ -7,12 +7,12 @@ use crate::hash::{PackageHash, Sha256Digest};
 use crate::store::mirror_store::DOCUMENT_CAP;
 use crate::store::mirror_store::h1_if_valid;
 use crate::store::version_proof::claims_signature;
-use crate::store::{KeptPackage, MirrorStore, ProviderProofs, StoreError};
+use crate::store::{KeptPackage, MirrorError, MirrorStore, ProviderProofs};
 
 impl MirrorStore {
     /// The archives of a provider for which no registry vouches, because another program or a mirror
     /// gave them. Blocks.
-    pub fn unproved(&self, proofs: &ProviderProofs) -> Result<Vec<PackageId>, StoreError> {
+    pub fn unproved(&self, proofs: &ProviderProofs) -> Result<Vec<PackageId>, MirrorError> {
         let is_unproved = |id: &PackageId| {
             // A publisher may have begun to sign.
             let is_unsigned = |it: &Record| proofs.is_signed() && !claims_signature(it);
@@ -28,7 +28,7 @@ impl MirrorStore {
         &self,
         id: &PackageId,
         proofs: &ProviderProofs,
-    ) -> Result<Option<KeptPackage>, StoreError> {
+    ) -> Result<Option<KeptPackage>, MirrorError> {
         let Some(size) = self.size_of(id) else {
             return Ok(None);
         };
@@ -75,7 +75,7 @@ impl MirrorStore {
     }
 
     /// What clients see of an archive.
-    pub(super) fn entry(&self, id: &PackageId) -> Result<Option<ArchiveEntry>, StoreError> {
+    pub(super) fn entry(&self, id: &PackageId) -> Result<Option<ArchiveEntry>, MirrorError> {
         let path = self.layout.version_document(&id.addr, &id.version);
         let document = self.tree.read(path.unchecked(), DOCUMENT_CAP)?;
         let document = document.and_then(|it| VersionDocument::parse(&it).ok());
@@ -83,14 +83,14 @@ impl MirrorStore {
     }
 
     /// Whether nothing proves an archive, so that its source has to. Blocks.
-    pub fn is_unproved(&self, id: &PackageId) -> Result<bool, StoreError> {
+    pub fn is_unproved(&self, id: &PackageId) -> Result<bool, MirrorError> {
         let records = self.records_of(&id.addr, &id.version)?;
         let mut records = records.iter().filter(|it| it.platform == id.platform);
         Ok(records.all(|it| it.record.release.is_none()))
     }
 
     /// Deletes the record of an archive that is not the package of its source. Blocks.
-    pub fn forget(&self, id: &PackageId, digest: Sha256Digest) -> Result<(), StoreError> {
+    pub fn forget(&self, id: &PackageId, digest: Sha256Digest) -> Result<(), MirrorError> {
         Ok(self.tree.remove(self.layout.record(id, digest).unchecked())?)
     }
 }

@@ -5,17 +5,18 @@ use std::path::{Path, PathBuf};
 
 use crate::address::{Platform, ProviderAddr};
 use crate::document::PackageId;
+use crate::failure::ExitCode;
 use crate::hash::Sha256Digest;
 use crate::store::provider_files::ProviderFiles;
 use crate::store::{
-    MirrorStore, ProviderProofs, ReadRecords, StoreError, View, WithheldVersions, each_view,
+    MirrorError, MirrorStore, ProviderProofs, ReadRecords, View, WithheldVersions, each_view,
 };
 use crate::version::Version;
 
 impl MirrorStore {
     /// The result of [`Self::write_views`] if it would change nothing, and if the records are still
     /// those of `proofs`. Blocks.
-    pub fn current_views(&self, proofs: &ProviderProofs) -> Result<Option<usize>, StoreError> {
+    pub fn current_views(&self, proofs: &ProviderProofs) -> Result<Option<usize>, MirrorError> {
         let files = self.files(proofs.addr())?;
         let is_known = has_only_records_of(&files, proofs);
         if !is_known || proofs.records().is_empty() {
@@ -40,7 +41,7 @@ impl MirrorStore {
         &self,
         addr: &ProviderAddr,
         disproved: &BTreeSet<PackageId>,
-    ) -> Result<usize, StoreError> {
+    ) -> Result<usize, MirrorError> {
         let mut files = self.files(addr)?;
         loop {
             let records = ReadRecords::read(&*self.tree, &files).all()?;
@@ -69,8 +70,8 @@ impl MirrorStore {
         proofs: &ProviderProofs,
         files: &ProviderFiles,
         withheld: &WithheldVersions,
-        mut change: impl FnMut(&[(&Path, &[u8])]) -> Result<(), StoreError>,
-    ) -> Result<(usize, BTreeSet<PathBuf>), StoreError> {
+        mut change: impl FnMut(&[(&Path, &[u8])]) -> Result<(), MirrorError>,
+    ) -> Result<(usize, BTreeSet<PathBuf>), MirrorError> {
         let mut outdated = files.views();
         let left_out = each_view(proofs, withheld, self.tree.clients(), |views| {
             let mut is_current = |view: &View| {
@@ -90,11 +91,16 @@ impl MirrorStore {
         &self,
         proofs: &ProviderProofs,
         disproved: &BTreeSet<PackageId>,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         let unproved = self.unproved(proofs)?.into_iter();
         for id in unproved.filter(|id| !disproved.contains(id) && proofs.record_of(id).is_none()) {
             if self.entry(&id)?.is_some() {
-                return Err(StoreError::Undecided { id: Box::new(id) });
+                let error = ExitCode::Verification.error(format!(
+"clients do not see new packages of `{}` yet, because nothing proves {id}, which the mirror lists",
+id.addr
+));
+                let hint = "run the command again once the registry has an answer; if it has withdrawn the package, delete the archive";
+                return Err(MirrorError::Undecided(error.hint(hint)));
             }
         }
         Ok(())

@@ -8,7 +8,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::address::ProviderAddr;
 use crate::document::{JsonError, WantedList, WantedVersions, Wants};
-use crate::store::{MirrorLock, MirrorStore, StoreError};
+use crate::store::{MirrorError, MirrorLock, MirrorStore};
 use crate::version::Version;
 
 /// In the mirror's root.
@@ -57,7 +57,7 @@ impl MirrorStore {
     }
 
     /// Notes what a run wants. Blocks.
-    pub fn note_wanted(&self, _lock: &MirrorLock, wants: Wants) -> Result<(), StoreError> {
+    pub fn note_wanted(&self, _lock: &MirrorLock, wants: Wants) -> Result<(), MirrorError> {
         let mut list = WantedList { date: Timestamp::now(), wants };
         if let Some(known) = self.same_list(&list).filter(|it| it.wants.by.len() < MOST_NAMES) {
             list.wants.absorb(known.wants);
@@ -74,7 +74,7 @@ impl MirrorStore {
     }
 
     /// What runs wanted within the last `age` that filled this mirror, for the notes of another one. Blocks.
-    pub fn wanted_for_others(&self, age: SignedDuration) -> Result<Wants, StoreError> {
+    pub fn wanted_for_others(&self, age: SignedDuration) -> Result<Wants, MirrorError> {
         let list = WantedList { date: Timestamp::now(), wants: self.wanted_within(age)? };
         if list.render().len() > TAKEN_OVER_CAP {
             return Err(self.too_much_wanted());
@@ -83,7 +83,7 @@ impl MirrorStore {
     }
 
     /// What runs wanted within the last `age`. Blocks.
-    pub fn wanted_within(&self, age: SignedDuration) -> Result<Wants, StoreError> {
+    pub fn wanted_within(&self, age: SignedDuration) -> Result<Wants, MirrorError> {
         let (now, mut wanted) = (Timestamp::now(), Wants::default());
         self.each_list(|_, list| {
             if !is_outdated(&list, now, age) {
@@ -95,7 +95,7 @@ impl MirrorStore {
     }
 
     /// When a run last wanted each version, and what for. Blocks.
-    pub fn last_wanted(&self) -> Result<WantedDates, StoreError> {
+    pub fn last_wanted(&self) -> Result<WantedDates, MirrorError> {
         let mut wanted = WantedDates::new();
         self.each_list(|_, WantedList { date, wants: Wants { providers, by } }| {
             for key in keys(providers) {
@@ -117,7 +117,11 @@ impl MirrorStore {
     }
 
     /// Deletes the lists that no longer count after `age`. Blocks.
-    pub fn forget_wanted(&self, _lock: &MirrorLock, age: SignedDuration) -> Result<(), StoreError> {
+    pub fn forget_wanted(
+        &self,
+        _lock: &MirrorLock,
+        age: SignedDuration,
+    ) -> Result<(), MirrorError> {
         let now = Timestamp::now();
         self.each_list(|path, list| {
             if is_outdated(&list, now, age) { Ok(self.tree.remove(path)?) } else { Ok(()) }
@@ -127,19 +131,19 @@ impl MirrorStore {
     /// Parses one list after the other, since there may be thousands.
     fn each_list(
         &self,
-        mut each: impl FnMut(&Path, WantedList) -> Result<(), StoreError>,
-    ) -> Result<(), StoreError> {
+        mut each: impl FnMut(&Path, WantedList) -> Result<(), MirrorError>,
+    ) -> Result<(), MirrorError> {
         for (path, document) in self.documents()? {
             let list = WantedList::parse(&document);
             let place = || self.tree.place(&path);
-            let list = list.map_err(|source| StoreError::Document { path: place(), source })?;
+            let list = list.map_err(|source| MirrorError::Document { path: place(), source })?;
             each(&path, list)?;
         }
         Ok(())
     }
 
     /// The documents of all lists. One file can have thousands of names, so their sum is limited.
-    fn documents(&self) -> Result<Vec<(PathBuf, Vec<u8>)>, StoreError> {
+    fn documents(&self) -> Result<Vec<(PathBuf, Vec<u8>)>, MirrorError> {
         let files = self.tree.files(Path::new(WANTED_DIR))?;
         if files.len() > MOST_LISTS {
             return Err(self.too_much_wanted());
@@ -155,9 +159,9 @@ impl MirrorStore {
         Ok(documents)
     }
 
-    fn too_much_wanted(&self) -> StoreError {
+    fn too_much_wanted(&self) -> MirrorError {
         let path = self.tree.place(Path::new(WANTED_DIR));
-        StoreError::Document { path, source: JsonError::TooManyValues }
+        MirrorError::Document { path, source: JsonError::TooManyValues }
     }
 }
 

@@ -17,7 +17,7 @@ use crate::document::Withheld;
 use crate::store::mirror_layout::WITHHELD_DIR;
 use crate::store::module_inventory::{version_named, withheld_version};
 use crate::store::module_mirror::{ARCHIVE_NAME, EVIDENCE_NAME};
-use crate::store::{MirrorLock, ModuleMirror, PresentCheck, StoreError};
+use crate::store::{MirrorError, MirrorLock, ModuleMirror, PresentCheck};
 use crate::version::ModuleVersion;
 
 /// The reasons by version.
@@ -42,13 +42,13 @@ impl ModuleMirror {
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<Option<Withheld>, StoreError> {
+    ) -> Result<Option<Withheld>, MirrorError> {
         let note = self.document(&self.withheld_note(addr, version), Withheld::parse)?;
         Ok(note.filter(Withheld::is_denied))
     }
 
     /// The denied versions of a module. Blocks.
-    pub fn withheld(&self, addr: &ModuleAddr) -> Result<WithheldModules, StoreError> {
+    pub fn withheld(&self, addr: &ModuleAddr) -> Result<WithheldModules, MirrorError> {
         let mut withheld = WithheldModules::new();
         let notes = self.tree().entries(&self.withheld_dir(addr))?;
         for version in notes.iter().filter_map(|it| withheld_version(&it.name)) {
@@ -59,7 +59,7 @@ impl ModuleMirror {
     }
 
     /// The versions that clients can get. Blocks.
-    pub fn versions(&self, addr: &ModuleAddr) -> Result<BTreeSet<ModuleVersion>, StoreError> {
+    pub fn versions(&self, addr: &ModuleAddr) -> Result<BTreeSet<ModuleVersion>, MirrorError> {
         let mut stored = self.stored_versions(addr)?;
         // A download that failed leaves an empty directory.
         stored.retain(|it| self.has_files_in(&self.version_dir(addr, it)));
@@ -70,7 +70,7 @@ impl ModuleMirror {
     pub fn complete_versions(
         &self,
         addr: &ModuleAddr,
-    ) -> Result<BTreeSet<ModuleVersion>, StoreError> {
+    ) -> Result<BTreeSet<ModuleVersion>, MirrorError> {
         let is_there =
             |it: &_| matches!(self.present_module(addr, it, PresentCheck::Size), Ok(Some(_)));
         Ok(self.listed(addr)?.into_iter().filter(is_there).collect())
@@ -81,7 +81,7 @@ impl ModuleMirror {
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<Vec<ModuleVersion>, StoreError> {
+    ) -> Result<Vec<ModuleVersion>, MirrorError> {
         Ok(self.versions(addr)?.into_iter().filter(|it| it.is_twin_of(version)).collect())
     }
 
@@ -89,7 +89,7 @@ impl ModuleMirror {
     pub(super) fn stored_versions(
         &self,
         addr: &ModuleAddr,
-    ) -> Result<Vec<ModuleVersion>, StoreError> {
+    ) -> Result<Vec<ModuleVersion>, MirrorError> {
         let entries = self.tree().entries(&self.module_dir(addr))?;
         Ok(entries.iter().filter_map(|entry| version_named(&entry.name)).collect())
     }
@@ -101,14 +101,14 @@ impl ModuleMirror {
         addr: &ModuleAddr,
         version: &ModuleVersion,
         reason: &Withheld,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         let note = self.withheld_note(addr, version);
         Ok(self.tree().write(&note, reason.render().as_bytes())?)
     }
 
     /// Removes the denied versions of a module from its list, and their directories from the registry.
     /// Blocks.
-    pub fn put_away(&self, _: &MirrorLock, addr: &ModuleAddr) -> Result<(), StoreError> {
+    pub fn put_away(&self, _: &MirrorLock, addr: &ModuleAddr) -> Result<(), MirrorError> {
         let withheld = self.withheld(addr)?;
         let mut listed = self.listed(addr)?;
         let before = listed.len();
@@ -134,7 +134,7 @@ impl ModuleMirror {
         lock: &MirrorLock,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<bool, StoreError> {
+    ) -> Result<bool, MirrorError> {
         let (usual, away) = (self.version_dir(addr, version), self.away(addr, version));
         let (evidence, archive) = (away.join(EVIDENCE_NAME), away.join(ARCHIVE_NAME));
         if self.present(&evidence, &archive, PresentCheck::Bytes)?.is_none() {

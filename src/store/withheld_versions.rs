@@ -21,8 +21,8 @@ use crate::package::unpack;
 use crate::store::mirror_layout::Form;
 use crate::store::mirror_store::DOCUMENT_CAP;
 use crate::store::{
-    FiledRecord, MirrorLayout, MirrorLock, MirrorStore, MirroredProvider, ProviderProofs,
-    StoreError,
+    FiledRecord, MirrorError, MirrorLayout, MirrorLock, MirrorStore, MirroredProvider,
+    ProviderProofs,
 };
 use crate::version::Version;
 
@@ -34,7 +34,7 @@ pub type WithheldVersions = BTreeMap<Version, Withheld>;
 
 impl MirrorStore {
     /// The versions of a provider that are not listed. Blocks.
-    pub fn withheld(&self, addr: &ProviderAddr) -> Result<WithheldVersions, StoreError> {
+    pub fn withheld(&self, addr: &ProviderAddr) -> Result<WithheldVersions, MirrorError> {
         let dir = self.layout.withheld_dir(addr);
         let mut withheld = WithheldVersions::new();
         for path in self.tree.files(dir.unchecked())? {
@@ -48,16 +48,16 @@ impl MirrorStore {
     }
 
     /// Those that clients must not see, even if their archives are there. Blocks.
-    pub fn hidden(&self, addr: &ProviderAddr) -> Result<WithheldVersions, StoreError> {
+    pub fn hidden(&self, addr: &ProviderAddr) -> Result<WithheldVersions, MirrorError> {
         let mut hidden = self.withheld(addr)?;
         hidden.retain(|_, reason| reason.is_hidden());
         Ok(hidden)
     }
 
-    fn withheld_note(&self, path: &Path) -> Result<Option<Withheld>, StoreError> {
+    fn withheld_note(&self, path: &Path) -> Result<Option<Withheld>, MirrorError> {
         let document = self.tree.read(path, NOTE_CAP)?;
         let reason = document.map(|it| Withheld::parse(&it)).transpose();
-        reason.map_err(|source| StoreError::Document { path: self.tree.place(path), source })
+        reason.map_err(|source| MirrorError::Document { path: self.tree.place(path), source })
     }
 
     /// Notes that a version is not listed from now on. Clients see that after [`Self::put_away`] and
@@ -68,7 +68,7 @@ impl MirrorStore {
         addr: &ProviderAddr,
         version: &Version,
         reason: &Withheld,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         let path = self.layout.withheld_note(addr, version);
         Ok(self.tree.write(path.unchecked(), reason.render().as_bytes())?)
     }
@@ -79,7 +79,7 @@ impl MirrorStore {
         _lock: &MirrorLock,
         addr: &ProviderAddr,
         version: &Version,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         Ok(self.tree.remove(self.layout.withheld_note(addr, version).unchecked())?)
     }
 
@@ -91,7 +91,7 @@ impl MirrorStore {
         lock: &MirrorLock,
         addr: &ProviderAddr,
         versions: impl IntoIterator<Item = &'v Version>,
-    ) -> Result<BTreeSet<Version>, StoreError> {
+    ) -> Result<BTreeSet<Version>, MirrorError> {
         let (mut versions, mut lost) = (versions.into_iter().peekable(), BTreeSet::new());
         if versions.peek().is_none() {
             return Ok(lost);
@@ -116,7 +116,7 @@ impl MirrorStore {
         &self,
         version: &Version,
         proofs: &ProviderProofs,
-    ) -> Result<bool, StoreError> {
+    ) -> Result<bool, MirrorError> {
         let addr = proofs.addr();
         let (mut is_there, mut lost) = (false, Vec::new());
         for filed in proofs.records_of(version) {
@@ -147,7 +147,7 @@ impl MirrorStore {
         &self,
         path: &Path,
         digest: Option<Sha256Digest>,
-    ) -> Result<Option<LocalCopy>, StoreError> {
+    ) -> Result<Option<LocalCopy>, MirrorError> {
         if digest.is_none() || self.tree.size(path)?.is_none() {
             return Ok(None);
         }
@@ -156,7 +156,7 @@ impl MirrorStore {
     }
 
     /// Moves an archive back if it is the proved one.
-    fn bring_back(&self, id: &PackageId, proofs: &ProviderProofs) -> Result<bool, StoreError> {
+    fn bring_back(&self, id: &PackageId, proofs: &ProviderProofs) -> Result<bool, MirrorError> {
         let away = self.away(id);
         let Some(archive) =
             self.fetch_matching(away.unchecked(), proofs.digest_of(id).ok().flatten())?
@@ -179,7 +179,7 @@ impl MirrorStore {
         &self,
         addr: &ProviderAddr,
         withheld: &WithheldVersions,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         if !withheld.values().any(Withheld::is_hidden) {
             return Ok(());
         }
@@ -208,7 +208,7 @@ impl MirrorStore {
     }
 
     /// Removes hidden versions from the documents of the network mirror.
-    fn unlist(&self, addr: &ProviderAddr, withheld: &WithheldVersions) -> Result<(), StoreError> {
+    fn unlist(&self, addr: &ProviderAddr, withheld: &WithheldVersions) -> Result<(), MirrorError> {
         // Other programs write them beside the archives.
         for dir in [self.layout.provider_dir(addr), self.layout.network_dir(addr)] {
             let path = dir.join("index.json");
@@ -229,7 +229,7 @@ impl MirrorStore {
         Ok(())
     }
 
-    fn put_away_place(&self, id: &PackageId, place: &Path) -> Result<(), StoreError> {
+    fn put_away_place(&self, id: &PackageId, place: &Path) -> Result<(), MirrorError> {
         let away = self.away(id);
         if self.tree.size(place)?.is_some() {
             return Ok(self.tree.rename(place, away.unchecked())?);
@@ -251,7 +251,7 @@ impl MirrorStore {
         &self,
         addr: &ProviderAddr,
         withheld: &WithheldVersions,
-    ) -> Result<BTreeSet<Version>, StoreError> {
+    ) -> Result<BTreeSet<Version>, MirrorError> {
         if !withheld.values().any(Withheld::is_hidden) {
             return Ok(BTreeSet::new());
         }
@@ -265,7 +265,7 @@ impl MirrorStore {
     }
 
     /// All versions of which the mirror has a record or a package. Blocks.
-    pub fn versions(&self, addr: &ProviderAddr) -> Result<BTreeSet<Version>, StoreError> {
+    pub fn versions(&self, addr: &ProviderAddr) -> Result<BTreeSet<Version>, MirrorError> {
         let there = MirroredProvider::of(&*self.tree, addr)?;
         let places = there.places().map(|((version, _), _)| version);
         let recorded = there.records.iter().cloned();
@@ -273,7 +273,7 @@ impl MirrorStore {
     }
 
     /// Notes that a package has been mirrored again after its version was pruned. Blocks.
-    pub fn end_pruning(&self, lock: &MirrorLock, id: &PackageId) -> Result<(), StoreError> {
+    pub fn end_pruning(&self, lock: &MirrorLock, id: &PackageId) -> Result<(), MirrorError> {
         let note = self.layout.withheld_note(&id.addr, &id.version);
         match self.withheld_note(note.unchecked())? {
             Some(Withheld::Pruned { .. }) => self.release(lock, &id.addr, [&id.version]).map(drop),
@@ -282,7 +282,7 @@ impl MirrorStore {
     }
 
     /// The hidden versions of a provider whose archives are still there. Blocks.
-    pub fn put_away_versions(&self, addr: &ProviderAddr) -> Result<BTreeSet<Version>, StoreError> {
+    pub fn put_away_versions(&self, addr: &ProviderAddr) -> Result<BTreeSet<Version>, MirrorError> {
         let files = self.tree.files(self.layout.withheld_dir(addr).unchecked())?;
         let names = files.iter().filter_map(|path| path.file_name()?.to_str());
         let packages = names.filter_map(|name| MirrorLayout::package_of_archive(addr, name));
@@ -297,7 +297,7 @@ impl MirrorStore {
         _lock: &MirrorLock,
         addr: &ProviderAddr,
         doomed: &BTreeSet<Version>,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         let (proofs, dir) = (self.proofs(addr)?, self.layout.withheld_dir(addr));
         for path in self.tree.files(dir.unchecked())? {
             let name = path.file_name().and_then(|it| it.to_str()).unwrap_or_default();

@@ -2,8 +2,7 @@
 
 use std::collections::HashMap;
 
-use crate::failure::{Classify, Scope};
-use crate::ops::{OpError, for_all_roots};
+use crate::failure::{Diagnostic, RootOption, Scope};
 use crate::ui::hints::useful;
 use crate::ui::words::listed;
 
@@ -20,48 +19,54 @@ pub(super) struct ErrorReport {
 }
 
 /// The root modules of a run that have the same error.
-struct Affected {
+struct Affected<'e> {
     verb: &'static str,
+    /// The error of the first, without its root module.
+    cause: &'e Diagnostic,
     /// In backticks.
     roots: Vec<String>,
     /// Where their configurations have what the error is about.
     places: Vec<String>,
-    /// For all of them together.
-    hints: Vec<String>,
 }
 
-impl Affected {
-    /// The root module that `error` is about, and the reason, which is equal for all root modules
-    /// that have the error; `None` if the run has only one.
-    fn by(error: &OpError) -> Option<(Self, Vec<String>)> {
-        let OpError::InRoot { verb, root, source } = error else {
+impl<'e> Affected<'e> {
+    /// The root module that `error` is about; `None` if the run has only one.
+    fn by(error: &'e Diagnostic) -> Option<Self> {
+        let (Some(Scope::Root { verb, dir }), Some(cause)) = (error.scope(), error.chain().nth(1))
+        else {
             return None;
         };
-        let place = source.place().map(ToString::to_string);
-        let ErrorReport { message, causes, problems, .. } = ErrorReport::of(&**source);
-        let reason = [vec![message], causes, problems].concat().into_iter();
-        let reason = reason.map(|text| match &place {
-            Some(place) => text.replace(place, ""),
-            None => text,
-        });
-        let reason = reason.collect();
-        let places = place.into_iter().collect();
-        let hints = source.hints().iter().map(|hint| for_all_roots(&hint.to_string())).collect();
-        Some((Self { verb, roots: vec![format!("`{root}`")], places, hints }, reason))
+        let places = cause.location().iter().map(ToString::to_string).collect();
+        Some(Self { verb, cause, roots: vec![format!("`{dir}`")], places })
+    }
+
+    /// What is equal for all root modules that have the error.
+    fn reason(&self) -> Vec<String> {
+        let causes = self.cause.chain().skip(1).map(ToString::to_string);
+        std::iter::once(self.cause.message_citing("")).chain(causes).collect()
+    }
+}
+
+/// The option that the commands in the hints of `error` need.
+fn root_option(error: &Diagnostic) -> Option<RootOption> {
+    match error.scope()? {
+        Scope::Root { dir, .. } => Some(RootOption::for_dir(dir)),
+        Scope::AllRoots => Some(RootOption::Recursive),
+        Scope::Host => None,
     }
 }
 
 impl ErrorReport {
-    pub(super) fn of(error: &dyn Classify) -> Self {
+    pub(super) fn of(error: &Diagnostic) -> Self {
         let mut report = Self {
             message: error.to_string(),
             causes: Vec::new(),
             problems: Vec::new(),
-            hints: useful(error.hints().iter().map(ToString::to_string).collect()),
+            hints: useful(error.hints(), root_option(error).as_ref()),
             of_host: None,
         };
         let mut last = report.message.clone();
-        for cause in error.to_diagnostic().chain().skip(1) {
+        for cause in error.chain().skip(1) {
             if !cause.problems().is_empty() {
                 report.problems.extend_from_slice(cause.problems());
                 continue;
@@ -81,38 +86,39 @@ impl ErrorReport {
 
     /// One report for each error. What several root modules have in common is reported once, with
     /// their names.
-    pub(super) fn distinct<'e>(errors: impl IntoIterator<Item = &'e OpError>) -> Vec<Self> {
-        let mut reports: Vec<(Self, Option<Affected>)> = Vec::new();
+    pub(super) fn distinct<'e>(errors: impl IntoIterator<Item = &'e Diagnostic>) -> Vec<Self> {
+        let mut distinct: Vec<(&Diagnostic, Option<Affected<'_>>)> = Vec::new();
         let mut known = HashMap::new();
         for error in errors {
-            let Some((affected, reason)) = Affected::by(error) else {
-                reports.push((Self::of(error), None));
+            let Some(affected) = Affected::by(error) else {
+                distinct.push((error, None));
                 continue;
             };
-            let number = *known.entry(reason).or_insert(reports.len());
-            match reports.get_mut(number) {
+            let number = *known.entry(affected.reason()).or_insert(distinct.len());
+            match distinct.get_mut(number) {
                 Some((_, Some(all))) => {
                     all.roots.extend(affected.roots);
                     all.places.extend(affected.places);
                 }
-                Some((_, None)) | None => reports.push((Self::of(error), Some(affected))),
+                Some((_, None)) | None => distinct.push((error, Some(affected))),
             }
         }
-        reports.into_iter().map(|(report, affected)| report.about(affected)).collect()
+        distinct.into_iter().map(|(error, affected)| Self::about(error, affected)).collect()
     }
 
-    /// Names the root modules, if there are several.
-    fn about(mut self, affected: Option<Affected>) -> Self {
-        if let Some(Affected { verb, roots, places, hints }) =
+    /// The report of `error`, which names the root modules if there are several.
+    fn about(error: &Diagnostic, affected: Option<Affected<'_>>) -> Self {
+        let mut report = Self::of(error);
+        if let Some(Affected { verb, cause, roots, places }) =
             affected.filter(|it| it.roots.len() > 1)
         {
-            self.hints = useful(hints);
-            self.message = format!("cannot {verb} the root modules {}", listed(&roots));
-            if let (Some(place), Some(cause)) = (places.first(), self.causes.first_mut()) {
-                *cause = cause.replace(place, &listed(&places));
+            report.hints = useful(error.hints(), Some(&RootOption::Recursive));
+            report.message = format!("cannot {verb} the root modules {}", listed(&roots));
+            if let Some(first) = report.causes.first_mut().filter(|_| !places.is_empty()) {
+                *first = cause.message_citing(&listed(&places));
             }
         }
-        self
+        report
     }
 
     /// Groups errors with the same failed host, in order of first appearance.
@@ -146,26 +152,31 @@ impl ErrorReport {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::failure::{Classification, ExitCode, Problems};
-
-    #[derive(Debug, thiserror::Error)]
-    #[error("cannot mirror it: {0}")]
-    struct Outer(#[source] Inner);
-
-    #[derive(Debug, thiserror::Error)]
-    #[error("the signature is by another key")]
-    struct Inner(#[source] Problems);
-
-    impl Classify for Outer {
-        fn classify(&self) -> Classification {
-            ExitCode::Verification.into()
-        }
-    }
+    use crate::failure::{Citation, ExitCode, Location, Problems, hint};
 
     #[test]
     fn causes_that_repeat_the_message_are_left_out_and_problems_stand_apart() {
-        let report = ErrorReport::of(&Outer(Inner(Problems::of(&["a", "b"]))));
+        let inner = ExitCode::Verification.error("the signature is by another key");
+        let inner = inner.caused_by(&Problems::of(&["a", "b"]));
+        let report =
+            ErrorReport::of(&inner.context("cannot mirror it: the signature is by another key"));
         assert!(report.causes.is_empty());
         assert_eq!(report.problems, ["a", "b"]);
+    }
+
+    #[test]
+    fn root_modules_share_a_report_with_all_their_locations() {
+        let error = |dir: &str| {
+            let location =
+                Location { file: format!("{dir}/main.tf").into(), line: 3, column: None };
+            let error = ExitCode::Local.error("no module").citing(location, Citation::Parentheses);
+            error.hint(hint!("run ", ["install"])).in_root("lock", Some(dir))
+        };
+        assert_eq!(ErrorReport::of(&error("a")).hints, ["run `provender install -C a`"]);
+        let reports = ErrorReport::distinct(&[error("a"), error("b")]);
+        assert_eq!(reports.len(), 1);
+        assert_eq!(reports[0].message, "cannot lock the root modules `a`, `b`");
+        assert_eq!(reports[0].causes, ["no module (a/main.tf:3, b/main.tf:3)"]);
+        assert_eq!(reports[0].hints, ["run `provender install --recursive`"]);
     }
 }

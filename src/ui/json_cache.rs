@@ -4,7 +4,8 @@ use std::path::Path;
 
 use serde::Serialize;
 
-use crate::ops::{CacheFinding, OpError, Summary};
+use crate::failure::Diagnostic;
+use crate::ops::{CacheFinding, Summary};
 use crate::store::{CacheContents, CachedModule};
 
 /// The result of a `cache` command.
@@ -18,7 +19,7 @@ pub struct CacheReport<'r> {
     /// The problems, if the command looked for any.
     pub findings: Option<&'r [CacheFinding]>,
     /// The error that the findings lead to.
-    pub failure: Option<&'r OpError>,
+    pub failure: Option<&'r Diagnostic>,
 }
 
 impl<'r> CacheReport<'r> {

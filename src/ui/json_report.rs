@@ -6,9 +6,9 @@ use jiff::Timestamp;
 use serde::Serialize;
 
 use crate::document::{Verdict, Withheld};
-use crate::failure::{Classify, ExitCode};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::{
-    Action, ModuleOutcome, OpError, PackageOutcome, RootOutcome, Summary, TreeSummary, Verification,
+    Action, ModuleOutcome, PackageOutcome, RootOutcome, Summary, TreeSummary, Verification,
 };
 use crate::ui::ExplanationReport;
 use crate::ui::credentials_text::CredentialsRow;
@@ -167,11 +167,7 @@ impl JsonReport {
     }
 
     /// The report of a run that failed, or was interrupted after it finished these packages.
-    pub fn of_error(
-        command: &'static str,
-        error: &dyn Classify,
-        finished: Vec<JsonPackage>,
-    ) -> Self {
+    pub fn of_error(command: &'static str, error: &Diagnostic, finished: Vec<JsonPackage>) -> Self {
         Self {
             summary: JsonSummary::of_packages(&finished),
             packages: finished,
@@ -184,12 +180,12 @@ impl JsonReport {
         let error = report.explanation.error.as_ref();
         Self {
             explanation: Some(JsonExplanation::of(report)),
-            error: error.map(|error| JsonError::of(error)),
+            error: error.map(JsonError::of),
             ..Self::empty(command)
         }
     }
 
-    pub fn of_outdated(rows: Vec<OutdatedJsonRow>, failures: &[OpError]) -> Self {
+    pub fn of_outdated(rows: Vec<OutdatedJsonRow>, failures: &[Diagnostic]) -> Self {
         Self { outdated: Some(rows), error: gravest(|| failures.iter()), ..Self::empty("outdated") }
     }
 
@@ -216,20 +212,13 @@ impl JsonReport {
         Self {
             cache: Some(JsonCache::of(report)),
             findings: findings.map(JsonFindings::of_cache),
-            error: report.failure.map(|error| JsonError::of(error)),
+            error: report.failure.map(JsonError::of),
             ..Self::of_summary(command, report.summary.unwrap_or(&cached))
         }
     }
 
     pub fn of_verification(command: &'static str, verification: &Verification) -> Self {
         let failure = verification.failure();
-        let failures: Vec<&dyn Classify> = failure
-            .iter()
-            .chain(verification.summary.errors())
-            .map(|error| error as &dyn Classify)
-            .collect();
-        let gravest = ExitCode::gravest(failures.iter().map(|it| it.exit_code()));
-        let error = failures.iter().find(|it| Some(it.exit_code()) == gravest);
         let summary = &verification.summary;
         let failed = summary.count(Action::Failed) + summary.count_modules(Action::Failed);
         let report = Self::of_summary(command, &verification.summary);
@@ -239,7 +228,7 @@ impl JsonReport {
                 failed: failed + verification.summary.failures.len(),
                 ..report.summary
             },
-            error: error.map(|error| JsonError::of(*error)),
+            error: gravest(|| failure.iter().chain(summary.errors())),
             ..report
         }
     }
@@ -264,10 +253,10 @@ impl JsonReport {
     }
 }
 
-fn gravest<'e, I: Iterator<Item = &'e OpError>>(errors: impl Fn() -> I) -> Option<JsonError> {
-    let code = ExitCode::gravest(errors().map(Classify::exit_code));
+fn gravest<'e, I: Iterator<Item = &'e Diagnostic>>(errors: impl Fn() -> I) -> Option<JsonError> {
+    let code = ExitCode::gravest(errors().map(Diagnostic::exit_code));
     let gravest = errors().find(|error| Some(error.exit_code()) == code);
-    gravest.map(|error| JsonError::of(error))
+    gravest.map(JsonError::of)
 }
 
 impl JsonPackage {
@@ -289,7 +278,7 @@ impl JsonPackage {
             verdict,
             signed_by,
             size: outcome.size,
-            error: outcome.error.as_ref().map(|error| JsonError::of(error)),
+            error: outcome.error.as_ref().map(JsonError::of),
         }
     }
 }
@@ -308,7 +297,7 @@ impl JsonPackage {
             verdict: None,
             signed_by: None,
             size: None,
-            error: outcome.error.as_ref().map(|error| JsonError::of(error)),
+            error: outcome.error.as_ref().map(JsonError::of),
         }
     }
 
@@ -327,7 +316,7 @@ impl JsonRoot {
     fn of(root: &RootOutcome) -> Self {
         let summary = &root.summary;
         let packages: Vec<_> = JsonPackage::all_of(summary).collect();
-        let error = |error: &OpError| JsonError::of(error);
+        let error = |error: &Diagnostic| JsonError::of(error);
         Self {
             root: root.name.clone(),
             tool: root.tool.name(),
@@ -368,7 +357,7 @@ impl JsonSummary {
 }
 
 impl JsonError {
-    fn of(error: &dyn Classify) -> Self {
+    fn of(error: &Diagnostic) -> Self {
         let ErrorReport { message, causes, problems, hints, of_host: _ } = ErrorReport::of(error);
         Self {
             kind: error.exit_code().kind().to_owned(),

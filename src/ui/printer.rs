@@ -7,8 +7,8 @@ use std::sync::Arc;
 use indicatif::{MultiProgress, ProgressDrawTarget};
 use parking_lot::Mutex;
 
-use crate::failure::Classify;
-use crate::ops::{OpError, PackageOutcome};
+use crate::failure::Diagnostic;
+use crate::ops::PackageOutcome;
 use crate::secret::Secret;
 use crate::ui::error_report::ErrorReport;
 use crate::ui::json_report::{JsonPackage, JsonReport};
@@ -200,13 +200,13 @@ impl Printer {
     }
 
     /// Prints an error on stderr: message, causes, a blank line, hints.
-    pub fn error(&self, error: &dyn Classify) {
+    pub fn error(&self, error: &Diagnostic) {
         self.group(&[ErrorReport::of(error)]);
     }
 
     /// Prints errors on stderr: those that root modules have in common once. Errors caused by the
     /// same unreachable host share one explanation.
-    pub fn errors<'e>(&self, errors: impl IntoIterator<Item = &'e OpError>) {
+    pub fn errors<'e>(&self, errors: impl IntoIterator<Item = &'e Diagnostic>) {
         for group in ErrorReport::grouped(ErrorReport::distinct(errors)) {
             self.group(&group);
         }
@@ -277,7 +277,7 @@ impl Printer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::failure::{Classification, ExitCode, Problems};
+    use crate::failure::{ExitCode, Problems};
     use crate::ui::Table;
 
     fn printed(options: PrinterOptions, act: impl Fn(&Printer)) -> (String, String) {
@@ -293,22 +293,10 @@ mod tests {
         PrinterOptions { verbosity, colour, bars: false, json: false }
     }
 
-    #[derive(Debug, thiserror::Error)]
-    #[error("broken")]
-    struct Broken(#[source] Cause);
-
-    #[derive(Debug, thiserror::Error)]
-    #[error("it has 2 problems\nhint: forged")]
-    struct Cause(#[source] Problems);
-
-    impl Classify for Broken {
-        fn classify(&self) -> Classification {
-            ExitCode::Local.hint("mend it")
-        }
-    }
-
-    fn broken() -> Broken {
-        Broken(Cause(Problems::of(&["line 1", "::error::line 2\nhint: run it"])))
+    fn broken() -> Diagnostic {
+        let problems = Problems::of(&["line 1", "::error::line 2\nhint: run it"]);
+        let cause = ExitCode::Local.error("it has 2 problems\nhint: forged").caused_by(&problems);
+        cause.context("broken").hint("mend it")
     }
 
     #[test]

@@ -15,10 +15,10 @@ use crate::document::oauth::{
     AuthorizationRequest, Callback, State, TokenResponse, Verifier, code_fields, pasted_callback,
     redirect_uri,
 };
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode, ResultExt};
 use crate::http::{Client, place_of};
-use crate::ops::auth::error::by_hand;
-use crate::ops::{LoginDialog, LoginError};
+use crate::ops::LoginDialog;
+use crate::ops::auth::way::by_hand;
 use crate::secret::Secret;
 
 /// Whether the login starts a browser.
@@ -51,7 +51,7 @@ impl BrowserLogin<'_> {
 /// An authorization code, what proves that it is ours, and the browser that waits for a page, if
 /// the code came from one.
 pub(in crate::ops) struct GivenCode {
-    pub(in crate::ops) code: Result<Secret, LoginError>,
+    pub(in crate::ops) code: Result<Secret, Diagnostic>,
     pub(in crate::ops) arrival: Option<Arrival>,
     verifier: Verifier,
     port: u16,
@@ -63,8 +63,9 @@ pub(in crate::ops) struct GivenCode {
 pub(in crate::ops) async fn ask_for_code(
     login: &BrowserLogin<'_>,
     dialog: &Arc<dyn LoginDialog>,
-) -> Result<GivenCode, LoginError> {
-    let listener = CallbackListener::bind(login.service.ports.clone()).await?;
+) -> Result<GivenCode, Diagnostic> {
+    let listener = CallbackListener::bind(login.service.ports.clone()).await;
+    let listener = listener.context("cannot wait for the browser")?;
     let port = listener.port();
     let state = State::from_random(random_bytes()?);
     let verifier = Verifier::from_random(random_bytes()?);
@@ -107,7 +108,7 @@ pub(in crate::ops) async fn ask_for_code(
     Ok(GivenCode { code, arrival, verifier, port, _server: server })
 }
 
-pub(super) fn no_response() -> LoginError {
+pub(super) fn no_response() -> Diagnostic {
     ExitCode::Local.error("the sockets for the browser's response failed").into()
 }
 
@@ -155,7 +156,7 @@ async fn wait(
     mut pasted: Option<mpsc::Receiver<Secret>>,
     port: u16,
     state: &State,
-) -> Result<(Callback, Option<Arrival>), LoginError> {
+) -> Result<(Callback, Option<Arrival>), Diagnostic> {
     loop {
         let next_line = async {
             match &mut pasted {
@@ -187,13 +188,10 @@ pub(in crate::ops) async fn exchange(
     token_endpoint: &Url,
     given: &GivenCode,
     code: &Secret,
-) -> Result<TokenResponse, LoginError> {
+) -> Result<TokenResponse, Diagnostic> {
     let uri = redirect_uri(given.port);
     let client = &login.service.client;
     let fields = code_fields(client, code.expose(), &given.verifier, &uri);
     let asked = request_token(http, token_endpoint, &fields).await;
-    asked.map_err(|source| LoginError::Exchange {
-        host: login.host.clone(),
-        source: Box::new(source),
-    })
+    asked.with_context(|| format!("cannot get a token for `{}`", login.host))
 }

@@ -12,11 +12,11 @@ use url::{Position, Url};
 
 use crate::address::Hostname;
 use crate::auth::{ConfirmedHosts, LoginOrigins};
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode, hint};
 use crate::ops::auth::dialog::asked;
-use crate::ops::auth::error::by_hand;
 use crate::ops::auth::token::input;
-use crate::ops::{LoginDialog, LoginError, LoginWay};
+use crate::ops::auth::way::by_hand;
+use crate::ops::{LoginDialog, LoginWay};
 
 impl LoginWay {
     /// The URLs that the login uses.
@@ -37,7 +37,7 @@ pub(in crate::ops) async fn confirm_hosts(
     way: &LoginWay,
     confirmed: Option<&ConfirmedHosts>,
     dialog: &Arc<dyn LoginDialog>,
-) -> Result<(), LoginError> {
+) -> Result<(), Diagnostic> {
     let places = way.places();
     let own = host.url("/").origin();
     let mut others: Vec<String> = places
@@ -62,10 +62,9 @@ pub(in crate::ops) async fn confirm_hosts(
         let error = format!(
             "a login to `{host}` uses your account on `{others}`, which you have not confirmed"
         );
-        let hint = format!(
-            "if you trust `{host}` with that account, run `provender login {host}` in a terminal and type the name of the other host when asked"
+        let hint = hint!("if you trust `{host}` with that account, run ", retry["login", host], " in a terminal and type the name of the other host when asked"
         );
-        LoginError::from(ExitCode::Authentication.error(error).hint(hint).hint(by_hand(host)))
+        ExitCode::Authentication.error(error).hint(hint).hint(by_hand(host))
     };
     if !dialog.is_interactive() {
         return Err(refused());

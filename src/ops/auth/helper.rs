@@ -6,14 +6,13 @@ use std::path::{Path, PathBuf};
 use crate::auth::StorageError;
 use crate::config::cli_config::HelperPlace;
 use crate::disk::{self, DiskError};
-use crate::failure::ExitCode;
-use crate::ops::LoginError;
+use crate::failure::{Diagnostic, ExitCode};
 
 /// The file name under which the tools look for this helper, without the suffix for Windows.
 pub const HELPER_PROGRAM: &str = "terraform-credentials-provender";
 
 /// Installs `program` as a symbolic link on Unix and as a copy elsewhere, and returns the path.
-pub fn install_helper(program: &Path, place: Option<HelperPlace>) -> Result<PathBuf, LoginError> {
+pub fn install_helper(program: &Path, place: Option<HelperPlace>) -> Result<PathBuf, Diagnostic> {
     let HelperPlace { dir, hides } = place.ok_or(StorageError::NoHome)?;
     if let Some(hidden) = hides {
         let (dir, hidden) = (dir.display(), hidden.display());

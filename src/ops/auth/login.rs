@@ -12,13 +12,13 @@ use crate::auth::{ConfirmedHosts, CredentialsHelper, Edited, HelperError, Storag
 use crate::config::cli_config::tofu_xdg_config_dir;
 use crate::config::{CliConfig, Environment, environment, home_dir};
 use crate::document::oauth::TokenResponse;
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode};
 use crate::http::Client;
 use crate::ops::auth::browser::{BrowserLogin, ask_for_code, exchange, no_response};
 use crate::ops::auth::confirm::confirm_hosts;
 use crate::ops::auth::token::{ask_for_password, ask_for_token, check_token, read_token};
-use crate::ops::auth::way::TFE;
-use crate::ops::{BrowserUse, LoginDialog, LoginError, LoginWay, login_way};
+use crate::ops::auth::way::{TFE, discovery_error};
+use crate::ops::{BrowserUse, LoginDialog, LoginWay, login_way};
 use crate::registry::DiscoveryClient;
 use crate::secret::Secret;
 
@@ -73,7 +73,7 @@ pub async fn log_in(
     parts: &LoginParts<'_>,
     helper: Option<Result<CredentialsHelper, HelperError>>,
     dialog: Arc<dyn LoginDialog>,
-) -> Result<LoginOutcome, LoginError> {
+) -> Result<LoginOutcome, Diagnostic> {
     let host = &request.host;
     let storage = Storage::of(host, parts.config, parts.file.as_deref(), helper)?;
     let hidden = hidden_by(&storage, parts.environment);
@@ -102,11 +102,10 @@ impl Login<'_> {
         &self,
         browser: BrowserUse,
         timeout: Duration,
-    ) -> Result<LoginOutcome, LoginError> {
+    ) -> Result<LoginOutcome, Diagnostic> {
         let (host, parts, dialog) = (self.host, self.parts, &self.dialog);
         let services = parts.discovery.services(host).await;
-        let services =
-            services.map_err(|source| LoginError::Discovery { host: host.clone(), source })?;
+        let services = services.map_err(|source| discovery_error(host, source))?;
         let way = login_way(host, &services)?;
         // The services of a `host` block need no confirmation, because the user has written them.
         if !services.hops().is_empty() {
@@ -142,7 +141,7 @@ impl Login<'_> {
         &self,
         login: &BrowserLogin<'_>,
         token_endpoint: &Url,
-    ) -> Result<LoginOutcome, LoginError> {
+    ) -> Result<LoginOutcome, Diagnostic> {
         let mut given = ask_for_code(login, &self.dialog).await?;
         let arrival = given.arrival.take();
         let code = std::mem::replace(&mut given.code, Err(no_response()));
@@ -163,7 +162,7 @@ impl Login<'_> {
         outcome
     }
 
-    fn page(&self, outcome: &Result<LoginOutcome, LoginError>) -> Page {
+    fn page(&self, outcome: &Result<LoginOutcome, Diagnostic>) -> Page {
         match outcome {
             Ok(_) => Page::success(format!(
                 "The token for {} is stored on this machine. You can close this page.",
@@ -179,7 +178,7 @@ impl Login<'_> {
 
     /// `--token-stdin`: checks the token if the host has an API for that, and stores it unless the
     /// host refuses it.
-    async fn with_given_token(&self) -> Result<LoginOutcome, LoginError> {
+    async fn with_given_token(&self) -> Result<LoginOutcome, Diagnostic> {
         let host = self.host;
         let token = read_token(host, &self.dialog).await?;
         let mut account = None;
@@ -202,7 +201,7 @@ impl Login<'_> {
         &self,
         response: TokenResponse,
         account: Option<String>,
-    ) -> Result<LoginOutcome, LoginError> {
+    ) -> Result<LoginOutcome, Diagnostic> {
         let edited = self.storage.store(self.host, &response.access_token).await?;
         self.tell_of_edit(&edited);
         Ok(LoginOutcome {

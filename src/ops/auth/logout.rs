@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 
 use crate::address::Hostname;
 use crate::auth::{Credentials, CredentialsHelper, CredentialsSource, HelperError, Storage};
-use crate::ops::{LoginError, LoginParts, auth_status};
+use crate::failure::Diagnostic;
+use crate::ops::{LoginParts, auth_status};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogoutOutcome {
@@ -23,7 +24,7 @@ pub async fn log_out(
     parts: &LoginParts<'_>,
     helper: Option<Result<CredentialsHelper, HelperError>>,
     reread: impl FnOnce() -> Credentials,
-) -> Result<LogoutOutcome, LoginError> {
+) -> Result<LogoutOutcome, Diagnostic> {
     let storage = Storage::of(host, parts.config, parts.file.as_deref(), helper)?;
     // A helper does not report whether it had a token, so this asks for the token first.
     let is_known = match &storage {

@@ -3,7 +3,6 @@
 pub(super) mod browser;
 pub(super) mod confirm;
 pub(super) mod dialog;
-pub(super) mod error;
 pub(super) mod helper;
 pub(super) mod login;
 pub(super) mod logout;

@@ -4,9 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::address::Hostname;
 use crate::auth::{Credentials, CredentialsSource, HelperError, StorageError};
-use crate::failure::ExitCode;
-use crate::ops::LoginError;
-use crate::ops::auth::error::by_hand;
+use crate::failure::{Diagnostic, ExitCode, hint};
+use crate::ops::auth::way::by_hand;
 use crate::secret::Secret;
 
 /// Describes a host's credentials, but never contains the token.
@@ -58,7 +57,7 @@ async fn of_host(host: Hostname, credentials: &Credentials) -> HostStatus {
     }
 }
 
-pub async fn auth_token(host: &Hostname, credentials: &Credentials) -> Result<Secret, LoginError> {
+pub async fn auth_token(host: &Hostname, credentials: &Credentials) -> Result<Secret, Diagnostic> {
     if let Some(found) = credentials.configured(host) {
         return Ok(found.token);
     }
@@ -72,5 +71,5 @@ pub async fn auth_token(host: &Hostname, credentials: &Credentials) -> Result<Se
     }
     credentials.warn_of_unread(host);
     let error = ExitCode::Authentication.error(format!("there is no token for `{host}`"));
-    Err(error.hint(format!("log in with `provender login {host}`")).hint(by_hand(host)).into())
+    Err(error.hint(hint!("log in with ", ["login", host])).hint(by_hand(host)).into())
 }

@@ -12,10 +12,10 @@ use crate::auth::login::Browser;
 use crate::auth::{request_token, usable};
 use crate::document::LoginService;
 use crate::document::oauth::{TokenResponse, clean, password_fields};
-use crate::failure::ExitCode;
+use crate::failure::{Diagnostic, ExitCode, ResultExt};
 use crate::http::{Client, GetRequest};
 use crate::ops::auth::dialog::asked;
-use crate::ops::{BrowserUse, LoginDialog, LoginError, LoginParts};
+use crate::ops::{BrowserUse, LoginDialog, LoginParts};
 use crate::secret::Secret;
 
 /// No account document is larger.
@@ -36,7 +36,7 @@ pub(in crate::ops) async fn ask_for_token(
     browser: BrowserUse,
     parts: &LoginParts<'_>,
     dialog: &Arc<dyn LoginDialog>,
-) -> Result<Secret, LoginError> {
+) -> Result<Secret, Diagnostic> {
     dialog.note(&format!("create a token for `{host}` on this page:"));
     if let Some(page) = token_page(tfe) {
         dialog.url(&page);
@@ -56,14 +56,14 @@ pub(in crate::ops) async fn ask_for_token(
 pub(in crate::ops) async fn read_token(
     host: &Hostname,
     dialog: &Arc<dyn LoginDialog>,
-) -> Result<Secret, LoginError> {
+) -> Result<Secret, Diagnostic> {
     let question = format!("token for {host} (not shown): ");
     let answer = asked(dialog, move |dialog| dialog.ask_hidden(&question)).await;
     given_token(host, answer)
 }
 
 /// Empty input, and input that is not text, is not a token.
-fn given_token(host: &Hostname, answer: io::Result<Secret>) -> Result<Secret, LoginError> {
+fn given_token(host: &Hostname, answer: io::Result<Secret>) -> Result<Secret, Diagnostic> {
     use io::ErrorKind::{InvalidData, UnexpectedEof};
 
     match answer {
@@ -74,21 +74,21 @@ fn given_token(host: &Hostname, answer: io::Result<Secret>) -> Result<Secret, Lo
 }
 
 /// Removes white space around a pasted token. White space within it is part of the token.
-fn clean_token(host: &Hostname, given: &Secret) -> Result<Secret, LoginError> {
+fn clean_token(host: &Hostname, given: &Secret) -> Result<Secret, Diagnostic> {
     let token = usable(given);
     token.ok_or_else(|| no_token(host))
 }
 
-fn no_token(host: &Hostname) -> LoginError {
+fn no_token(host: &Hostname) -> Diagnostic {
     let error = ExitCode::Authentication.error(format!("the input for `{host}` is not a token"));
     error.hint("enter only the token, on one line").into()
 }
 
-pub(in crate::ops) fn input(error: io::Error) -> LoginError {
+pub(in crate::ops) fn input(error: io::Error) -> Diagnostic {
     if error.kind() == io::ErrorKind::Interrupted {
-        return LoginError::Interrupted;
+        return ExitCode::Interrupted.error("interrupted");
     }
-    LoginError::Input(error)
+    ExitCode::Local.error("cannot read the answer").caused_by(&error)
 }
 
 /// Checks the token with the API. Returns the user name, if the answer contains one.
@@ -97,7 +97,7 @@ pub(in crate::ops) async fn check_token(
     tfe: &Url,
     token: &Secret,
     http: &Client,
-) -> Result<Option<String>, LoginError> {
+) -> Result<Option<String>, Diagnostic> {
     let mut base = tfe.clone();
     if !base.path().ends_with('/') {
         base.set_path(&format!("{}/", tfe.path()));
@@ -112,8 +112,7 @@ pub(in crate::ops) async fn check_token(
         ..GetRequest::new(url, ACCOUNT_CAP)
     };
     let answer = http.get(&request).await;
-    let answer = answer
-        .map_err(|source| LoginError::Check { host: host.clone(), source: Box::new(source) })?;
+    let answer = answer.with_context(|| format!("cannot check the token with `{host}`"))?;
     if answer.status != 200 || !answer.token_sent {
         let error = format!("`{host}` does not accept the token ({})", answer.status);
         let hint = "create a new token on the host's settings page and try again";
@@ -132,7 +131,7 @@ pub(in crate::ops) async fn ask_for_password(
     token_endpoint: &Url,
     http: &Client,
     dialog: &Arc<dyn LoginDialog>,
-) -> Result<TokenResponse, LoginError> {
+) -> Result<TokenResponse, Diagnostic> {
     let question = format!("user name for {host}: ");
     let username = asked(dialog, move |dialog| dialog.ask(&question)).await;
     let username = username.map_err(input)?;
@@ -142,5 +141,5 @@ pub(in crate::ops) async fn ask_for_password(
     let scope = service.scopes.join(" ");
     let fields = password_fields(&service.client, username.trim(), password.expose(), &scope);
     let answer = request_token(http, token_endpoint, &fields).await;
-    answer.map_err(|source| LoginError::Exchange { host: host.clone(), source: Box::new(source) })
+    answer.with_context(|| format!("cannot get a token for `{host}`"))
 }

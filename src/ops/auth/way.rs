@@ -1,14 +1,11 @@
 //! Selects how to log in to a host (facts/login 1, 2.9).
 
-use std::sync::Arc;
-
 use url::Url;
 
 use crate::address::Hostname;
-use crate::document::{Grant, LoginService};
-use crate::failure::ExitCode;
-use crate::ops::LoginError;
-use crate::ops::auth::error::by_hand;
+use crate::auth::variable_for;
+use crate::document::{Grant, LoginService, LoginServiceError};
+use crate::failure::{Diagnostic, ExitCode, Hint, hint};
 use crate::registry::{DiscoveryError, ServiceId, Services};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,7 +36,7 @@ pub(in crate::ops) const TFE: ServiceId = ServiceId::new("tfe.v2");
 
 /// Selects how to log in. If `login.v1` cannot be read, this warns and selects the page for tokens.
 /// If `login.v1` contains nothing usable, this fails.
-pub fn login_way(host: &Hostname, services: &Services) -> Result<LoginWay, LoginError> {
+pub fn login_way(host: &Hostname, services: &Services) -> Result<LoginWay, Diagnostic> {
     let unreadable = match services.login() {
         Ok(Some(service)) => return by_service(host, service),
         Ok(None) => None,
@@ -52,10 +49,9 @@ pub fn login_way(host: &Hostname, services: &Services) -> Result<LoginWay, Login
             tracing::warn!("cannot use the browser login of `{host}`: {error}");
             Ok(LoginWay::Paste { tfe })
         }
-        (Err(_), Some(source)) => Err(LoginError::Service { host, source }),
+        (Err(_), Some(source)) => Err(invalid_service(&host, &source)),
         (Err(source @ DiscoveryError::ServiceUrl { .. }), None) => {
-            let source = Arc::new(source);
-            Err(LoginError::Discovery { host, source })
+            Err(discovery_error(&host, source))
         }
         (Err(_), None) => {
             let names = ["login", "tfe"].into_iter();
@@ -73,12 +69,31 @@ pub fn login_way(host: &Hostname, services: &Services) -> Result<LoginWay, Login
     }
 }
 
-fn by_service(host: &Hostname, service: LoginService) -> Result<LoginWay, LoginError> {
+fn by_service(host: &Hostname, service: LoginService) -> Result<LoginWay, Diagnostic> {
     match service.grant(host) {
         Ok(Grant::AuthorizationCode { authz, token }) => {
             Ok(LoginWay::Browser { service, authz, token })
         }
         Ok(Grant::Password { token }) => Ok(LoginWay::Password { service, token }),
-        Err(source) => Err(LoginError::Service { host: host.clone(), source }),
+        Err(source) => Err(invalid_service(host, &source)),
+    }
+}
+
+/// The error for a host whose services are unknown or unusable.
+pub(super) fn discovery_error(host: &Hostname, cause: impl Into<Diagnostic>) -> Diagnostic {
+    cause.into().context(format!("cannot find out how to log in to `{host}`"))
+}
+
+fn invalid_service(host: &Hostname, cause: &LoginServiceError) -> Diagnostic {
+    let error = ExitCode::Remote.error(format!("cannot log in to `{host}`")).caused_by(cause);
+    error.hint("if this is your host, fix `login.v1` in its discovery document").hint(by_hand(host))
+}
+
+/// How to provide a token without a login.
+pub(super) fn by_hand(host: &Hostname) -> Hint {
+    let hint = hint!("if you already have a token, run ", ["login", host, "--token-stdin"]);
+    match variable_for(host) {
+        Some(name) => hint.or(format!("set `{name}`")),
+        None => hint,
     }
 }

@@ -3,9 +3,10 @@
 
 use std::time::{Duration, SystemTime};
 
+use crate::failure::Diagnostic;
 use crate::ops::blocking::on_blocking_pool;
-use crate::ops::{Action, Effect, OpError, Summary};
-use crate::store::{CacheContents, CachedFacts, CachedModule, PackageCache, StoreError};
+use crate::ops::{Action, Effect, Summary};
+use crate::store::{CacheContents, CacheError, CachedFacts, CachedModule, PackageCache};
 
 /// The size limit of the cache in bytes: enough for several months of providers.
 const USUAL_SIZE: u64 = 20 << 30;
@@ -64,7 +65,7 @@ impl Entry {
 
     /// Deletes the entry, unless this is a dry run. Returns `false` if another process is using the
     /// entry.
-    fn remove(&self, cache: &PackageCache, effect: Effect) -> Result<bool, StoreError> {
+    fn remove(&self, cache: &PackageCache, effect: Effect) -> Result<bool, CacheError> {
         if effect == Effect::Preview {
             return Ok(true);
         }
@@ -90,7 +91,7 @@ impl Entry {
 
 /// Deletes leftovers of killed processes. If the cache has grown, also deletes what exceeds the
 /// limits, the least recently used entries first.
-pub async fn trim_cache(cache: PackageCache) -> Result<(), StoreError> {
+pub async fn trim_cache(cache: PackageCache) -> Result<(), CacheError> {
     let request = CacheGcRequest {
         max_size: Some(USUAL_SIZE),
         max_modules: Some(USUAL_SIZE_OF_MODULES),
@@ -112,7 +113,7 @@ pub async fn trim_cache(cache: PackageCache) -> Result<(), StoreError> {
 pub async fn collect_cache_garbage(
     cache: &PackageCache,
     request: CacheGcRequest,
-) -> Result<CacheGcOutcome, OpError> {
+) -> Result<CacheGcOutcome, Diagnostic> {
     let cache = cache.clone();
     let work = move || {
         let mut outcome = delete(&cache, &request)?;
@@ -125,7 +126,7 @@ pub async fn collect_cache_garbage(
     on_blocking_pool(work).await
 }
 
-fn delete(cache: &PackageCache, request: &CacheGcRequest) -> Result<CacheGcOutcome, StoreError> {
+fn delete(cache: &PackageCache, request: &CacheGcRequest) -> Result<CacheGcOutcome, CacheError> {
     let contents = cache.contents()?;
     let archives = contents.archives.into_iter().map(Entry::Archive);
     let modules = contents.modules.into_iter().map(Entry::Module);

@@ -5,11 +5,10 @@ use futures_util::stream;
 use futures_util::{FutureExt, StreamExt};
 
 use crate::document::PackageId;
-use crate::failure::ExitCode;
-use crate::ops::OpError;
+use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::blocking::on_blocking_pool;
 use crate::store::{
-    CacheContents, CacheDamage, CachedFacts, CachedModule, ModuleCache, PackageCache, StoreError,
+    CacheContents, CacheDamage, CacheError, CachedFacts, CachedModule, ModuleCache, PackageCache,
 };
 
 /// A problem in the cache, and the packages that it affects.
@@ -42,16 +41,21 @@ pub struct VerifiedCache {
 
 impl VerifiedCache {
     /// The error that the findings lead to; `None` if there are none.
-    pub fn failure(&self) -> Option<OpError> {
+    pub fn failure(&self) -> Option<Diagnostic> {
         let differs = self.findings.iter().any(|it| it.damage.got.is_some());
         let exit_code = if differs { ExitCode::Verification } else { ExitCode::Difference };
-        (!self.findings.is_empty())
-            .then_some(OpError::CacheDamaged { problems: self.findings.len(), exit_code })
+        let places = match self.findings.len() {
+            0 => return None,
+            1 => "1 place".to_owned(),
+            count => format!("{count} places"),
+        };
+        let hint = "no action is needed: damaged entries were removed and will be restored when they are next needed";
+        Some(exit_code.error(format!("the package cache is damaged in {places}")).hint(hint))
     }
 }
 
 /// Reads everything in the cache, `jobs` entries at once, and deletes what is damaged.
-pub async fn verify_cache(cache: &PackageCache, jobs: usize) -> Result<VerifiedCache, OpError> {
+pub async fn verify_cache(cache: &PackageCache, jobs: usize) -> Result<VerifiedCache, Diagnostic> {
     let ask = cache.clone();
     let contents = on_blocking_pool(move || ask.contents()).await?;
     let archives = contents.archives.iter().cloned().map(|facts| {
@@ -75,14 +79,14 @@ pub async fn verify_cache(cache: &PackageCache, jobs: usize) -> Result<VerifiedC
 fn module_findings(
     cache: &ModuleCache,
     module: CachedModule,
-) -> Result<Vec<CacheFinding>, StoreError> {
+) -> Result<Vec<CacheFinding>, CacheError> {
     let damage = cache.drop_damaged(module.key, &module.identity)?;
     let finding =
         |damage| CacheFinding { packages: Vec::new(), module: Some(module.source), damage };
     Ok(damage.map(finding).into_iter().collect())
 }
 
-fn findings(cache: &PackageCache, facts: CachedFacts) -> Result<Vec<CacheFinding>, StoreError> {
+fn findings(cache: &PackageCache, facts: CachedFacts) -> Result<Vec<CacheFinding>, CacheError> {
     let entry = cache.entry(facts.digest)?;
     let damages = entry.damages()?;
     entry.drop_damaged(&damages)?;

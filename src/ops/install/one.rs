@@ -16,7 +16,7 @@ use crate::ops::packages::prior::Prior;
 use crate::ops::{PackageFailure, Stage};
 use crate::package::{UnpackedPackage, VerifiedPackage};
 use crate::source::{Owner, PackageLocation, PackageMeta};
-use crate::store::{CacheEntry, InstallStore, InstalledPackage, PluginCache, StoreError};
+use crate::store::{CacheEntry, CacheError, InstallStore, InstalledPackage, PluginCache};
 
 /// Installs packages into one directory.
 pub(in crate::ops) struct Installer<'a> {
@@ -136,7 +136,8 @@ impl Installer<'_> {
     ) -> Result<Placed, PackageFailure> {
         let published = meta.published();
         let (id, store) = (meta.id, self.store.clone());
-        let package = on_blocking_pool(move || UnpackedPackage::examine(id, dir)).await?;
+        let package = on_blocking_pool(move || UnpackedPackage::examine(id, dir)).await;
+        let package = package.map_err(|error| PackageFailure::Unpacked(error.into()))?;
         let (package, staged) = on_blocking_pool(move || {
             let staged = store.stage_unpacked(&package);
             staged.map(|staged| (package, staged))
@@ -161,7 +162,7 @@ impl Installer<'_> {
 fn stage(
     store: &InstallStore,
     obtained: Obtained,
-) -> Result<(VerifiedPackage, InstalledPackage, Option<StoreError>), StoreError> {
+) -> Result<(VerifiedPackage, InstalledPackage, Option<CacheError>), CacheError> {
     let mut file = obtained.file;
     let staged = match &obtained.entry {
         None => store.stage(&obtained.package).map(|staged| (staged, None)),
@@ -184,7 +185,7 @@ fn stage_by_cache(
     package: &VerifiedPackage,
     published: &Published,
     file: &mut Option<TempFile>,
-) -> Result<(InstalledPackage, Option<StoreError>), StoreError> {
+) -> Result<(InstalledPackage, Option<CacheError>), CacheError> {
     let had_file = file.is_some();
     match entry.put(package, published, file) {
         Ok(cached) => Ok((store.stage_cached(package, cached, Arc::clone(entry))?, None)),

@@ -10,7 +10,7 @@ use crate::ops::packages::cached::warn;
 use crate::ops::packages::prior::Prior;
 use crate::ops::{Fetcher, PackageFailure};
 use crate::store::{
-    EntryLock, InstallStore, InstalledPackage, PackageCache, PluginCache, StoreError,
+    CacheError, EntryLock, InstallStore, InstalledPackage, PackageCache, PluginCache,
     UnlockedEntries,
 };
 
@@ -129,7 +129,7 @@ impl Wanted {
         store: &InstallStore,
         id: &PackageId,
         packages: Option<&PackageCache>,
-    ) -> Result<Option<Linked>, StoreError> {
+    ) -> Result<Option<Linked>, CacheError> {
         let Some(h1) = cache.hash(id, packages) else {
             return Ok(None);
         };
@@ -147,7 +147,7 @@ impl Wanted {
 }
 
 /// Locks the entry of package `id`, and waits while another process fills it.
-async fn locked(cache: &PluginCache, id: &PackageId) -> Result<EntryLock, StoreError> {
+async fn locked(cache: &PluginCache, id: &PackageId) -> Result<EntryLock, CacheError> {
     let look = || {
         let (cache, id) = (cache.clone(), id.clone());
         move || cache.try_lock(&id)

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use crate::address::{ProviderAddr, Tool};
 use crate::config::{OpenCall, RootModule};
-use crate::document::{PackageId, ProviderLock};
+use crate::document::{LOCK_FILE_NAME, PackageId, ProviderLock};
+use crate::failure::{CommandLine, Diagnostic, ExitCode, Hint, hint};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::install::one::{Installer, Order, Placed};
 use crate::ops::install::plugin_cache::link_usable;
@@ -19,8 +20,8 @@ use crate::ops::roots::lock_file::settle;
 use crate::ops::roots::lock_hashes::{hashes_after_install, hashes_after_link, necessary_changes};
 use crate::ops::roots::requirements::{Completeness, requirements_of_tree, root_requirements};
 use crate::ops::{
-    Action, Effect, Fetcher, InstallTreeRequest, Kinds, LockMode, LockedVersions, OpError,
-    PackageFailure, PackageOutcome, Reporter, RootRequirements, SourcedRoot, Summary, Warnings,
+    Action, Effect, Fetcher, InstallTreeRequest, Kinds, LockMode, LockedVersions, PackageFailure,
+    PackageOutcome, Reporter, RootRequirements, SourcedRoot, Summary, Warnings,
 };
 use crate::store::{InstallStore, PackageCache, Siblings};
 
@@ -45,7 +46,7 @@ impl<'a> Site<'a> {
         modules: Option<InstalledModules>,
         siblings: Siblings,
         reporter: &'a dyn Reporter,
-    ) -> Result<Self, OpError> {
+    ) -> Result<Self, Diagnostic> {
         let module = &root.module;
         let mut results = Summary::default();
         let required = match modules {
@@ -192,7 +193,7 @@ impl<'a> Site<'a> {
     }
 
     /// Records the result for an expected package, and writes the lock file after the last one.
-    pub(in crate::ops) async fn enter(&self, id: &PackageId, result: Result<Done, OpError>) {
+    pub(in crate::ops) async fn enter(&self, id: &PackageId, result: Result<Done, Diagnostic>) {
         match result {
             Ok((outcome, lock)) => self.account.enter(outcome, Some(lock)),
             Err(error) => self.account.enter_failure(id, error),
@@ -260,22 +261,44 @@ fn leave_out_overridden(
 fn refuse_changes(
     account: &RootAccount<'_>,
     overridden: &BTreeSet<ProviderAddr>,
-) -> Result<(), OpError> {
+) -> Result<(), Diagnostic> {
     let mut on_disk = account.on_disk.clone();
     on_disk.providers.retain(|addr, _| !overridden.contains(addr));
     let (changes, outdated) = necessary_changes(&on_disk, &account.required);
     if changes.is_empty() {
         return Ok(());
     }
-    let outdated = outdated.into_iter().map(|addr| addr.for_display(account.tool())).collect();
+    let outdated: Vec<String> =
+        outdated.into_iter().map(|addr| addr.for_display(account.tool())).collect();
     let mut of_state = account.required.of_state.iter();
     let is_for_state =
         of_state.any(|addr| !on_disk.providers.contains_key(addr) && !overridden.contains(addr));
-    Err(OpError::LockDiffers { changes, outdated, is_for_state })
+    let changes = changes.join("; ");
+    let message =
+        format!("the lock file `{LOCK_FILE_NAME}` does not match the configuration: {changes}");
+    Err(ExitCode::Difference.error(message).hint(lock_hint(outdated, is_for_state)))
+}
+
+/// `outdated` are the providers whose locked version the configuration no longer allows.
+fn lock_hint(outdated: Vec<String>, is_for_state: bool) -> Hint {
+    if is_for_state {
+        return hint!("the local state needs a provider that the configuration does not require")
+            .and(hint!("add it to `required_providers` and run ", retry["lock"]));
+    }
+    if outdated.is_empty() {
+        return hint!(
+            "run ",
+            ["lock"],
+            ", with `--platform` if several are locked, then commit the lock files"
+        );
+    }
+    let mut upgrade = CommandLine::new("lock").arg("--upgrade");
+    upgrade.args.extend(outdated);
+    hint!("run ").command(upgrade).text(", then commit the lock file")
 }
 
 /// The requirements of `root` and its installed modules, with a warning for each other module.
-fn requirements_of_installed(root: &RootModule) -> Result<RootRequirements, OpError> {
+fn requirements_of_installed(root: &RootModule) -> Result<RootRequirements, Diagnostic> {
     let required = root_requirements(root, Warnings::Show)?;
     for OpenCall { key, source, place, .. } in &required.not_installed {
         tracing::warn!(

@@ -13,12 +13,13 @@ use crate::address::Platform;
 use crate::config::RootModule;
 use crate::disk::{self, RootedPath};
 use crate::document::PackageId;
+use crate::failure::Diagnostic;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::install::site::Site;
 use crate::ops::install::tree_packages::{Needs, install_packages};
 use crate::ops::modules::install::ModuleInstaller;
 use crate::ops::roots::account::{select_all, warn_of_lost_platforms};
-use crate::ops::{Fetcher, Kinds, LockMode, OpError, SourcedRoot, Summary};
+use crate::ops::{Fetcher, Kinds, LockMode, SourcedRoot, Summary};
 use crate::store::Siblings;
 
 #[derive(Debug)]
@@ -50,7 +51,7 @@ fn remove_leftovers(data_dirs: &[RootedPath]) {
 pub async fn install_tree(
     fetcher: &Fetcher<'_>,
     request: &InstallTreeRequest<'_>,
-) -> Vec<Result<Summary, OpError>> {
+) -> Vec<Result<Summary, Diagnostic>> {
     let dirs: Vec<_> = request.roots.iter().map(|root| root.module.data_dir.clone()).collect();
     on_blocking_pool(move || remove_leftovers(&dirs)).await;
     let sites = prepare(fetcher, request).await;
@@ -71,7 +72,7 @@ pub async fn install_tree(
 async fn prepare<'a>(
     fetcher: &'a Fetcher<'_>,
     request: &'a InstallTreeRequest<'_>,
-) -> Vec<Result<Site<'a>, OpError>> {
+) -> Vec<Result<Site<'a>, Diagnostic>> {
     let mut sites = Vec::new();
     let mut installers = Vec::new();
     let mut occupants: BTreeMap<&RootedPath, &RootModule> = BTreeMap::new();

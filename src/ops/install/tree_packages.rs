@@ -8,19 +8,20 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use futures_util::future::join_all;
 use tokio::sync::{OnceCell, Semaphore};
 
 use crate::address::Tool;
 use crate::document::PackageId;
+use crate::failure::Diagnostic;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::install::one::Order;
 use crate::ops::install::site::{Done, Site, VERB};
 use crate::ops::packages::pipeline::{Prepared, Slot, heaviest_first};
+use crate::ops::results::outcome::package_error;
 use crate::ops::spans::package_span;
-use crate::ops::{Fetcher, OpError, PackageFailure};
+use crate::ops::{Fetcher, PackageFailure};
 use crate::store::PackageCache;
 
 /// The packages, each with the root modules that need it, in their order.
@@ -59,19 +60,17 @@ struct Needed<'a> {
 /// Why a package could not be obtained, by tool. It may still succeed for a root module of another
 /// tool.
 #[derive(Default)]
-struct Failures(BTreeMap<Tool, Arc<OpError>>);
+struct Failures(BTreeMap<Tool, Diagnostic>);
 
 impl Failures {
     /// Returns the error for a failure, and records it if the other root modules would fail, too.
-    fn note(&mut self, tool: Tool, id: &PackageId, failure: PackageFailure) -> OpError {
+    fn note(&mut self, tool: Tool, id: &PackageId, failure: PackageFailure) -> Diagnostic {
         let is_about_package = failure.is_about_package();
-        let error = OpError::of_package(VERB, id, failure);
-        if !is_about_package {
-            return error;
+        let error = package_error(VERB, id, failure);
+        if is_about_package {
+            self.0.insert(tool, error.clone());
         }
-        let shared = Arc::new(error);
-        self.0.insert(tool, Arc::clone(&shared));
-        OpError::Shared(shared)
+        error
     }
 }
 
@@ -97,7 +96,7 @@ impl Work<'_> {
         let checks = sites.into_iter().map(|site| self.at_hand(site, &id));
         let mut missing = Vec::new();
         for (site, found) in join_all(checks).await {
-            match found.map_err(|failure| OpError::of_package(VERB, &id, failure)) {
+            match found.map_err(|failure| package_error(VERB, &id, failure)) {
                 Ok(None) => missing.push(site),
                 Ok(Some(done)) => site.enter(&id, Ok(done)).await,
                 Err(error) => site.enter(&id, Err(error)).await,
@@ -186,9 +185,9 @@ async fn recall(
     site: &Site<'_>,
     fetcher: &Fetcher<'_>,
     id: &PackageId,
-    earlier: &Arc<OpError>,
-) -> Result<Done, OpError> {
+    earlier: &Diagnostic,
+) -> Result<Done, Diagnostic> {
     let recalled = site.install_recalled(fetcher, id).await;
-    let recalled = recalled.map_err(|failure| OpError::of_package(VERB, id, failure))?;
-    recalled.ok_or_else(|| OpError::Shared(Arc::clone(earlier)))
+    let recalled = recalled.map_err(|failure| package_error(VERB, id, failure))?;
+    recalled.ok_or_else(|| earlier.clone())
 }

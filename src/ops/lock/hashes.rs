@@ -14,7 +14,7 @@ use crate::ops::packages::prior::Prior;
 use crate::ops::{PackageFailure, Stage};
 use crate::package::{Enforcement, Expectation, KnownContents, UnpackedPackage, VerifiedPackage};
 use crate::source::{PackageLocation, PackageMeta};
-use crate::store::StoreError;
+use crate::store::CacheError;
 
 /// Determines the hashes of packages.
 #[derive(Clone, Copy)]
@@ -100,7 +100,8 @@ impl Hasher<'_> {
     ) -> Result<HashedPackage, PackageFailure> {
         if let PackageLocation::Directory(dir) = &meta.location {
             let (id, dir) = (meta.id.clone(), dir.clone());
-            let package = on_blocking_pool(move || UnpackedPackage::examine(id, dir)).await?;
+            let package = on_blocking_pool(move || UnpackedPackage::examine(id, dir)).await;
+            let package = package.map_err(|error| PackageFailure::Unpacked(error.into()))?;
             return Ok(HashedPackage {
                 verdict: Verdict::Unauthenticated,
                 size: None,
@@ -179,7 +180,7 @@ impl Hasher<'_> {
 /// also returns that error.
 fn contents(
     obtained: Obtained,
-) -> Result<(VerifiedPackage, KnownContents, Option<StoreError>), PackageFailure> {
+) -> Result<(VerifiedPackage, KnownContents, Option<CacheError>), PackageFailure> {
     let Obtained { package, published, mut file, entry, owner: _ } = obtained;
     let had_file = file.is_some();
     let kept = entry.map(|entry| entry.keep(&package, &published, &mut file));

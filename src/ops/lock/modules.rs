@@ -12,16 +12,20 @@
 //! cannot be evaluated, or there is no network, the entries of a call and of everything below it
 //! stay.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use crate::config::{ModuleFailure, ModuleWalk, OpenCall};
 use crate::disk;
 use crate::document::{LockedModule, MODULE_LOCK_NAME, ModuleLock};
+use crate::failure::{Diagnostic, hint};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::lock::module_changes::changes;
 use crate::ops::lock::module_name::ModuleName;
 use crate::ops::lock::tree::{LockTreeRequest, VERB};
-use crate::ops::modules::binding::{locked_for, read_module_lock, tells_package};
+use crate::ops::modules::binding::{
+    locked_for, module_lock_differs, read_module_lock, tells_package,
+};
 use crate::ops::modules::follow::{Follower, Resolved, Wanted, follow, get_each};
 use crate::ops::modules::install::start_walk;
 use crate::ops::modules::mismatch::{Received, check_directory, check_received};
@@ -31,7 +35,7 @@ use crate::ops::roots::lock_file::{Settled, settle};
 use crate::ops::roots::requirements::Completeness;
 use crate::ops::{
     Action, Effect, Fetcher, Kinds, LockedVersions, ModuleInstallError, ModuleOrigins,
-    ModuleOutcome, OpError, Reporter, SourcedRoot,
+    ModuleOutcome, Reporter, SourcedRoot,
 };
 use crate::package::ModuleHashes;
 
@@ -61,8 +65,10 @@ pub(in crate::ops) struct LockedTree {
     pub(in crate::ops) completeness: Completeness,
     /// One entry for each call of a module that is not local.
     pub(in crate::ops) outcomes: Vec<ModuleOutcome>,
+    /// How packages differ from the locked ones, by the key of the call.
+    pub(in crate::ops) mismatches: BTreeMap<String, String>,
     /// Why the module lock could not be written, or that it would change.
-    pub(in crate::ops) failure: Option<OpError>,
+    pub(in crate::ops) failure: Option<Diagnostic>,
     /// Whether the module lock was written.
     pub(in crate::ops) is_written: bool,
 }
@@ -108,7 +114,7 @@ impl<'l> ModuleLocker<'l> {
     pub(in crate::ops) async fn lock(
         &self,
         root: &SourcedRoot<'_>,
-    ) -> Result<Option<LockedTree>, OpError> {
+    ) -> Result<Option<LockedTree>, Diagnostic> {
         let Some(packages) = packages_of(&self.packages, root.modules) else {
             return Ok(None);
         };
@@ -127,6 +133,7 @@ impl<'l> ModuleLocker<'l> {
                 walk: start_walk(module)?,
                 completeness: Completeness::Whole,
                 outcomes: Vec::new(),
+                mismatches: BTreeMap::new(),
                 failure: None,
                 is_written: false,
             },
@@ -146,12 +153,17 @@ impl<'l> ModuleLocker<'l> {
         path: PathBuf,
         old: &ModuleLock,
         new: &ModuleLock,
-    ) -> Result<Settled, OpError> {
+    ) -> Result<Settled, Diagnostic> {
         let (text, effect) = (new.render(), self.effect);
         match on_blocking_pool(move || settle(&path, &text, effect)).await? {
             settled @ (Settled::Same | Settled::Written) => Ok(settled),
             Settled::Differs => {
-                Err(OpError::ModuleLockDiffers { verb: VERB, changes: changes(old, new) })
+                let hint = hint!(
+                    "run ",
+                    retry["lock"],
+                    " with the same arguments but without `--check`, then commit the file"
+                );
+                Err(module_lock_differs(&changes(old, new)).hint(hint))
             }
         }
     }
@@ -232,6 +244,9 @@ impl Follower for Site<'_, '_> {
             (Err(error), _) => {
                 self.give_up(&call);
                 let outcome = ModuleOutcome::of_call(&call, None, Action::Failed);
+                if let Some(mismatch) = error.mismatch() {
+                    self.tree.mismatches.insert(outcome.key.clone(), mismatch.to_string());
+                }
                 let error = error.of_call(self.locker.verb, &call, self.packages.origins());
                 self.tree.outcomes.push(outcome.failed(error));
             }

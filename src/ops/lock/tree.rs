@@ -9,30 +9,31 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use tokio::task::yield_now;
 
 use crate::address::{Platform, ProviderAddr, Tool};
 use crate::disk::{self, RootedPath};
-use crate::document::{MODULE_LOCK_NAME, PackageId, Verdict};
-use crate::failure::{Classify, ExitCode};
+use crate::document::{LOCK_FILE_NAME, MODULE_LOCK_NAME, PackageId, Verdict};
+use crate::failure::{Diagnostic, ExitCode, hint};
 use crate::hash::{HashScheme, PackageHash};
 use crate::ops::blocking::on_blocking_pool;
-use crate::ops::error::VERB_OF_LOCK;
 use crate::ops::lock::hashes::{HashedPackage, Hasher, LookedUp};
 use crate::ops::lock::modules::{LockedTree, ModuleLocker};
 use crate::ops::lock::provider_changes::changes;
 use crate::ops::packages::ahead::Contents;
 use crate::ops::packages::obtain::Obtainer;
 use crate::ops::packages::pipeline::{Prepared, Slot, heaviest_first};
-use crate::ops::roots::account::{RootAccount, Terms, select_all, warn_of_lost_platforms};
+use crate::ops::results::outcome::package_error;
+use crate::ops::roots::account::{
+    RootAccount, Terms, VERB_OF_LOCK, select_all, warn_of_lost_platforms,
+};
 use crate::ops::roots::lock_file::{Settled, settle};
 use crate::ops::roots::lock_hashes::hashes_after_install;
 use crate::ops::roots::requirements::{configuration_requirements, requirements_of_calls};
 use crate::ops::spans::package_span;
 use crate::ops::{
-    Action, Effect, Fetcher, Kinds, LockedVersions, MissingPlatformPolicy, ModuleName, OpError,
+    Action, Effect, Fetcher, Kinds, LockedVersions, MissingPlatformPolicy, ModuleName,
     PackageFailure, PackageOutcome, Reporter, SourcedRoot, Summary, TreeSummary, Warnings,
 };
 use crate::source::PackageMeta;
@@ -126,11 +127,11 @@ fn open_account<'r>(
     request: &LockTreeRequest<'_>,
     modules: Option<LockedTree>,
     reporter: &'r dyn Reporter,
-) -> Result<RootAccount<'r>, OpError> {
+) -> Result<RootAccount<'r>, Diagnostic> {
     let mut results = Summary::default();
     let mut required = match modules {
         None => configuration_requirements(&root.module)?,
-        Some(LockedTree { walk, completeness, outcomes, failure, is_written }) => {
+        Some(LockedTree { walk, completeness, outcomes, failure, is_written, .. }) => {
             results.modules = outcomes;
             results.failures.extend(failure);
             results.written.extend(is_written.then_some(MODULE_LOCK_NAME));
@@ -162,7 +163,7 @@ async fn remove_leftovers(dir: PathBuf) {
 /// Fails if no root module requires a provider or calls a module that the user named, since the name
 /// is probably misspelled.
 fn refuse_unneeded(
-    accounts: &mut [Result<RootAccount<'_>, OpError>],
+    accounts: &mut [Result<RootAccount<'_>, Diagnostic>],
     request: &LockTreeRequest<'_>,
 ) {
     let readable: Vec<_> = accounts.iter().filter_map(|account| account.as_ref().ok()).collect();
@@ -174,7 +175,13 @@ fn refuse_unneeded(
         && let Some(account) = accounts.first_mut()
         && account.is_ok()
     {
-        *account = Err(OpError::NotRequired { name });
+        let error =
+            ExitCode::NotFound.error(format!("the configuration does not require `{name}`"));
+        *account = Err(error.hint(hint!(
+            "run ",
+            ["lock"],
+            " without addresses to lock all that is required"
+        )));
     }
 }
 
@@ -280,7 +287,7 @@ impl Work<'_> {
         id: &PackageId,
         hashed: Result<HashedPackage, PackageFailure>,
     ) {
-        let failed = |failure| Arc::new(OpError::of_package(VERB, id, failure));
+        let failed = |failure| package_error(VERB, id, failure);
         match hashed.map_err(failed) {
             Ok(hashed) => accounts.iter().for_each(|account| self.gain(account, id, &hashed)),
             Err(error) => accounts.iter().for_each(|account| self.go_without(account, id, &error)),
@@ -322,9 +329,9 @@ impl Work<'_> {
     }
 
     /// If a package is just not published, the other hashes are still written.
-    fn go_without(&self, account: &RootAccount<'_>, id: &PackageId, error: &Arc<OpError>) {
+    fn go_without(&self, account: &RootAccount<'_>, id: &PackageId, error: &Diagnostic) {
         let is_missing = error.exit_code() == ExitCode::NotFound;
-        let error = OpError::Shared(Arc::clone(error));
+        let error = error.clone();
         if !is_missing {
             account.enter_failure(id, error);
         } else if self.missing_platform == MissingPlatformPolicy::Skip
@@ -344,17 +351,19 @@ fn replacement(
     account: &RootAccount<'_>,
     id: &PackageId,
     hashed: &HashedPackage,
-) -> Option<OpError> {
+) -> Option<Diagnostic> {
     let signed = &hashed.published.signed;
     let is_gone = |hash: &&PackageHash| {
         hash.scheme() == HashScheme::Zh && hash.is_possible() && !signed.contains(hash)
     };
     let gone = account.prior_hashes(id).iter().filter(is_gone).count();
-    (signed.len() > 1 && gone > 0).then(|| OpError::Replaced {
-        addr: id.addr.clone(),
-        version: id.version.clone(),
-        gone,
-    })
+    (signed.len() > 1 && gone > 0).then(|| {
+let PackageId { addr, version, .. } = id;
+let error = ExitCode::Verification.error(format!(
+"`{addr}` {version} was replaced after it was locked: its signed list of packages lacks {gone} of the locked hashes"
+));
+error.hint("ask the publisher whether the release was replaced, before anyone installs it")
+})
 }
 
 /// Whether an unsigned package is not among the archives that the lock file has hashes of, as from
@@ -389,8 +398,14 @@ async fn close(account: &RootAccount<'_>, effect: Effect) {
             account.compare_platforms(&new);
         }
         Ok(Settled::Differs) => {
-            let changes = changes(account, &new);
-            account.fail(OpError::LockOutdated { changes });
+            let changes = changes(account, &new).join("; ");
+            let message = format!("the lock file `{LOCK_FILE_NAME}` would change: {changes}");
+            let hint = hint!(
+                "run ",
+                retry["lock"],
+                " with the same arguments but without `--check`, then commit the lock file"
+            );
+            account.fail(ExitCode::Difference.error(message).hint(hint));
         }
         Err(error) => {
             account.withdraw_locks();

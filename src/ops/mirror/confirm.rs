@@ -15,7 +15,7 @@ use crate::failure::{Classify, ExitCode};
 use crate::ops::PackageFailure;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::run::{Run, offer, registry_sums};
-use crate::store::{KeptPackage, MirrorStore, StoreError};
+use crate::store::{KeptPackage, MirrorError, MirrorStore};
 
 impl Run<'_> {
     /// Whether the registry names the same signer as the record of a kept package. It is asked if the
@@ -132,7 +132,7 @@ impl Run<'_> {
 
     /// The packages of a provider that is new to this machine, if their signer is not one that the run
     /// has learned.
-    async fn doubted_of(&self, addr: &ProviderAddr) -> Result<Vec<PackageId>, StoreError> {
+    async fn doubted_of(&self, addr: &ProviderAddr) -> Result<Vec<PackageId>, MirrorError> {
         if !self.key_trust.is_doubtful(self.store, addr).await? {
             return Ok(Vec::new());
         }

@@ -8,7 +8,7 @@ use crate::document::{
     Permission, Refusal, RefusedRelease, Ruling, Withheld, withheld_before, withheld_from_now_on,
     withheld_sentences,
 };
-use crate::ops::OpError;
+use crate::failure::{Diagnostic, ExitCode, hint};
 
 /// What is known of the versions of a provider or module.
 pub(in crate::ops) struct Known<V> {
@@ -137,9 +137,12 @@ impl<V: Clone + Ord> Decision<V> {
 
 impl<V: Clone + Ord + Display> Decision<V> {
     /// The error if the other mirror denies all versions that clients of the mirror `root` see.
-    pub(in crate::ops) fn spared(&self, addr: &dyn Display, root: &Path) -> Option<OpError> {
-        let (addr, dir) = (addr.to_string(), root.to_path_buf());
-        self.is_spared.then_some(OpError::AllDeniedElsewhere { addr, dir })
+    pub(in crate::ops) fn spared(&self, addr: &dyn Display, root: &Path) -> Option<Diagnostic> {
+        self.is_spared.then(|| {
+let message = format!("the other mirror denies all versions of `{addr}` that clients of `{}` see, so they stay", root.display());
+let hint = hint!("to hide them here as well, run ", retry["mirror"], " with a project file that has `deny \"{addr}\" {{}}`");
+ExitCode::Local.error(message).hint(hint)
+})
     }
 
     /// What changes for all clients of the mirror `root`. Notes that are `taken_over` from another mirror
@@ -193,14 +196,35 @@ impl<V: Clone + Ord + Display> Decision<V> {
     }
 }
 
-/// Removes the errors about rules that would hide everything. Returns whether there were any: the run may
-/// bring what clients can see, so the rules are applied again at its end.
-pub(in crate::ops) fn take_postponed(failures: &mut Vec<OpError>) -> bool {
-    let before = failures.len();
-    let is_postponed =
-        |it: &OpError| matches!(it, OpError::AllDenied { .. } | OpError::AllDeniedElsewhere { .. });
-    failures.retain(|it| !is_postponed(it));
-    failures.len() < before
+/// The errors of applying the rules.
+#[derive(Debug, Default)]
+pub(in crate::ops) struct RuleFailures {
+    pub(in crate::ops) all: Vec<Diagnostic>,
+    /// Those about rules that would hide everything.
+    postponed: Vec<Diagnostic>,
+}
+
+impl RuleFailures {
+    /// Adds an error about rules that would hide everything.
+    pub(in crate::ops) fn postpone(&mut self, error: Option<Diagnostic>) {
+        self.all.extend(error.clone());
+        self.postponed.extend(error);
+    }
+
+    /// Removes the postponed errors from `failures`. Returns whether there were any: the run may
+    /// bring what clients can see, so the rules are applied again at its end.
+    pub(in crate::ops) fn take_postponed(&self, failures: &mut Vec<Diagnostic>) -> bool {
+        failures.retain(|it| !self.postponed.contains(it));
+        !self.postponed.is_empty()
+    }
+}
+
+/// The error for rules that deny all `providers` or all `modules` of the mirror `root`.
+pub(in crate::ops) fn all_denied(kind: &str, root: &Path) -> Diagnostic {
+    let message =
+        format!("all {kind} in `{}` are denied, so clients would see none", root.display());
+    let hint = "the mirror stays as it is: correct the `deny` blocks in the project file, or delete the mirror";
+    ExitCode::Local.error(message).hint(hint)
 }
 
 /// The error for a denied version that was wanted; `None` if it is withheld for another reason.

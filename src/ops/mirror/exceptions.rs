@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use crate::address::ProviderAddr;
 use crate::document::{PackageId, Receipt, WantedVersions, Withheld};
+use crate::failure::Diagnostic;
+use crate::ops::Reporter;
 use crate::ops::mirror::prune::versions_of;
-use crate::ops::{OpError, Reporter};
 use crate::store::MirrorStore;
 use crate::version::Version;
 
@@ -19,7 +20,7 @@ pub struct Exceptions {
 impl Exceptions {
     /// Reads a receipt for a copy of the whole mirror `from`, or else for what the user names. A denied
     /// version is unwanted, and so is a pruned one until somebody asks for it again. Blocks.
-    pub fn of(receipt: &Receipt, from: Option<&MirrorStore>) -> Result<Self, OpError> {
+    pub fn of(receipt: &Receipt, from: Option<&MirrorStore>) -> Result<Self, Diagnostic> {
         let wanted = from.map(MirrorStore::last_wanted).transpose()?;
         let mut unwanted = WantedVersions::new();
         for (key, reason) in &receipt.withheld {

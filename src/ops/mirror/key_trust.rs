@@ -40,15 +40,15 @@ use parking_lot::{Mutex, MutexGuard};
 
 use crate::address::ProviderAddr;
 use crate::document::{KnownSigners, PackageId};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::http::Memo;
 use crate::ops::blocking::on_blocking_pool;
-use crate::ops::error::KnownFrom;
 use crate::ops::mirror::run::registry_sums;
 use crate::ops::packages::seen_signers::{add, add_first, today};
 use crate::ops::{PackageFailure, SignatureDemand};
 use crate::package::fingerprints;
 use crate::source::{PackageMeta, ShasumsProof};
-use crate::store::{MirrorLock, MirrorStore, ProofRules, ProviderProofs, SignerFile, StoreError};
+use crate::store::{MirrorError, MirrorLock, MirrorStore, ProofRules, ProviderProofs, SignerFile};
 
 /// What to do about a key that has not signed the provider before.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -92,7 +92,7 @@ impl KeyTrust {
         &self,
         store: &MirrorStore,
         addr: &ProviderAddr,
-    ) -> Result<Arc<ProviderProofs>, StoreError> {
+    ) -> Result<Arc<ProviderProofs>, MirrorError> {
         let read = || {
             let (store, addr) = (store.clone(), addr.clone());
             on_blocking_pool(move || store.proofs(&addr))
@@ -121,7 +121,7 @@ impl KeyTrust {
         let judged = judge(&proofs, &known, meta, new_keys).await;
         let is_disputed = match &judged {
             Err(PackageFailure::Unsigned(SignatureDemand::Record(_))) => sums.is_some(),
-            other => matches!(other, Err(PackageFailure::ChangedKey { .. })),
+            other => matches!(other, Err(PackageFailure::ChangedKey(_))),
         };
         if is_disputed {
             self.refused.lock().insert(addr.clone());
@@ -157,7 +157,7 @@ impl KeyTrust {
         let (now, addr) = (store.clone(), id.addr.clone());
         let read = move || {
             let proofs = now.proofs_now(&addr)?;
-            Ok::<_, StoreError>((proofs.signers(), Arc::new(proofs)))
+            Ok::<_, MirrorError>((proofs.signers(), Arc::new(proofs)))
         };
         let (mut known, proofs) = on_blocking_pool(read).await?;
         for (_, own) in self.stored().iter().filter(|(addr, _)| *addr == id.addr) {
@@ -209,7 +209,7 @@ impl KeyTrust {
         &self,
         store: &MirrorStore,
         addr: &ProviderAddr,
-    ) -> Result<bool, StoreError> {
+    ) -> Result<bool, MirrorError> {
         let learnt = self.learnt_of(addr);
         if learnt.is_empty() || !store.rules().signers_of(addr).is_empty() {
             return Ok(false);
@@ -232,7 +232,7 @@ impl KeyTrust {
         &self,
         files: &SignerFiles,
         new_keys: NewKeys,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), Diagnostic> {
         let mut learnt = self.learnt().clone();
         // Otherwise the next run would know the key that this one has refused, and accept it.
         for addr in self.refused.lock().iter() {
@@ -273,20 +273,31 @@ async fn judge(
         return check_unsigned(Arc::clone(proofs), meta.id.clone()).await;
     };
     if proofs.is_revoked(signer) {
-        return Err(PackageFailure::RevokedKey { fingerprint: signer.clone() });
+        // Even if the registry still lists the key.
+        let message = format!("the package is signed by key `{signer}`, which was revoked");
+        let hint = "do not use this release; ask the publisher to sign it again, or choose another version";
+        return Err(PackageFailure::RevokedKey(ExitCode::Verification.error(message).hint(hint)));
     }
     if known.contains(signer) || new_keys == NewKeys::Accept {
         return Ok(());
     }
     let is_only_recorded = !known.is_empty() && !proofs.has_known_signers();
-    let known_from = if is_only_recorded { KnownFrom::MirrorAlone } else { KnownFrom::Elsewhere };
+
     let (proofs, is_of_registry) = (Arc::clone(proofs), registry_sums(meta).is_some());
     let may_be_first = move || is_of_registry || !proofs.is_published_unsigned();
     if known.is_empty() && on_blocking_pool(may_be_first).await {
         return Ok(());
     }
-    let known = known.iter().cloned().collect();
-    Err(PackageFailure::ChangedKey { got: signer.clone(), known, known_from })
+    let known: Vec<String> = known.iter().map(|key| format!("`{key}`")).collect();
+    let known = if known.is_empty() { "no key".to_owned() } else { known.join(", ") };
+    let error = ExitCode::Verification.error(format!(
+        "the package is signed by key `{signer}`, but this provider is known to use {known}"
+    ));
+    let doubt = "this machine knows that key only from the mirror, so either key can be forged; pass the publisher's keys with `--keys FILE`";
+    let accept = "if the publisher changed keys, confirm the new key through a channel other than this registry, then run the command again with `--accept-new-keys`";
+    Err(PackageFailure::ChangedKey(
+        error.with_hints(is_only_recorded.then_some(doubt)).hint(accept),
+    ))
 }
 
 /// Rejects an unsigned package if it needs a signature and the mirror does not already prove it.

@@ -6,14 +6,14 @@ use crate::disk::{self, FileLock, RootedPath};
 use crate::failure::with_causes;
 use crate::ops::Reporter;
 use crate::ops::blocking::on_blocking_pool;
-use crate::store::{MirrorLock, MirrorPause, MirrorStore, StoreError};
+use crate::store::{MirrorError, MirrorLock, MirrorPause, MirrorStore};
 
 /// Waits until no other process changes documents of the mirror. Dropping the future stops the
 /// wait.
 pub(in crate::ops) async fn lock_mirror(
     store: &MirrorStore,
     reporter: &dyn Reporter,
-) -> Result<MirrorLock, StoreError> {
+) -> Result<MirrorLock, MirrorError> {
     let root = store.root();
     let ask = || {
         let asked = store.clone();
@@ -40,7 +40,7 @@ pub(in crate::ops) async fn lock_file(
     path: &RootedPath,
     root: &impl Display,
     reporter: &dyn Reporter,
-) -> Result<FileLock, StoreError> {
+) -> Result<FileLock, MirrorError> {
     let parent = path.dir().unwrap_or_else(|| path.clone());
     on_blocking_pool(move || disk::create_dir_all(&parent)).await?;
     let ask = || {
@@ -54,10 +54,10 @@ async fn wait_for<T, F>(
     ask: impl Fn() -> F,
     root: &impl Display,
     reporter: &dyn Reporter,
-) -> Result<T, StoreError>
+) -> Result<T, MirrorError>
 where
     T: Send + 'static,
-    F: FnOnce() -> Result<Option<T>, StoreError> + Send + 'static,
+    F: FnOnce() -> Result<Option<T>, MirrorError> + Send + 'static,
 {
     let tell =
         || reporter.note(&format!("waiting for another process that is writing to `{root}`"));

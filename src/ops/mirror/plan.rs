@@ -9,11 +9,15 @@ use futures_util::stream;
 use tracing::Instrument;
 
 use crate::address::{Platform, ProviderAddr};
-use crate::document::{AvailableVersions, OfferedVersion, PackageId, WantedVersions};
-use crate::ops::packages::selection::Candidates;
+use crate::document::{
+    AvailableVersions, OfferedVersion, PackageId, RefusedRelease, WantedVersions,
+};
+use crate::failure::{Classify, Diagnostic, ExitCode, hint};
+use crate::ops::packages::selection::{Candidates, ChoiceError, versions_error};
+use crate::ops::results::outcome::NAME_PLATFORMS_HINT;
 use crate::ops::spans::provider_span;
 use crate::ops::versions::tell_oddities;
-use crate::ops::{Choice, OpError, Wish};
+use crate::ops::{Choice, Wish};
 use crate::source::Source;
 use crate::version::{Prereleases, Version};
 
@@ -43,7 +47,7 @@ pub(in crate::ops) struct Wanted {
     /// Packages that do not exist according to the registry's own list.
     pub(in crate::ops) unlisted: BTreeSet<PackageId>,
     /// Addresses without a matching version, and registries that do not respond.
-    pub(in crate::ops) failures: Vec<OpError>,
+    pub(in crate::ops) failures: Vec<Diagnostic>,
 }
 
 /// Asks the source about everything that the wishes leave open, for up to `jobs` providers at once.
@@ -111,13 +115,14 @@ async fn wanted_of_provider(
                 answer
             }
             Err(source) => {
-                wanted.failures.push(OpError::Versions { addr: addr.clone(), source });
+                wanted.failures.push(versions_error(addr, source));
                 return wanted;
             }
         }
     } else {
         Arc::default()
     };
+    let mut refusals = Vec::new();
     for wish in wishes {
         let candidates = Candidates::of(source, addr, &answer, wish.previous.as_ref());
         match candidates.choose(&wish.constraints, &wish.choice, prereleases).await {
@@ -128,29 +133,27 @@ async fn wanted_of_provider(
                 }
                 wanted.add(addr, versions, platforms, &answer);
             }
-            Err(error) => wanted.fail(error, wish.by.clone()),
+            Err(ChoiceError::Refused(mut refused)) => {
+                refused.needed_by.extend(wish.by.clone());
+                wanted.refuse(&mut refusals, *refused);
+            }
+            Err(ChoiceError::Other(error)) => wanted.failures.push(error),
         }
     }
     wanted
 }
 
 impl Wanted {
-    /// Adds an error. A denied version is reported once, with all that need it.
-    fn fail(&mut self, error: OpError, needed_by: Option<String>) {
-        let OpError::Refused(mut refused) = error else {
-            self.failures.push(error);
-            return;
-        };
-        refused.needed_by.extend(needed_by);
-        for failure in &mut self.failures {
-            if let OpError::Refused(known) = failure
-                && known.is_same(&refused)
-            {
-                known.needed_by.append(&mut refused.needed_by);
-                return;
-            }
+    /// Reports a refused version once, with all that need it. `earlier` has the refusals so far, each
+    /// with the index of its failure.
+    fn refuse(&mut self, earlier: &mut Vec<(usize, RefusedRelease)>, mut refused: RefusedRelease) {
+        if let Some((index, known)) = earlier.iter_mut().find(|(_, it)| it.is_same(&refused)) {
+            known.needed_by.append(&mut refused.needed_by);
+            self.failures[*index] = known.to_diagnostic();
+        } else {
+            self.failures.push(refused.to_diagnostic());
+            earlier.push((self.failures.len() - 1, refused));
         }
-        self.failures.push(OpError::Refused(refused));
     }
 
     /// What needs a version.
@@ -194,10 +197,14 @@ impl Wanted {
     }
 }
 
-fn no_platforms(addr: &ProviderAddr, version: &Version, offer: Option<&OfferedVersion>) -> OpError {
-    OpError::NoListedPlatforms {
-        addr: addr.clone(),
-        version: version.clone(),
-        is_offered: offer.is_some(),
-    }
+fn no_platforms(
+    addr: &ProviderAddr,
+    version: &Version,
+    offer: Option<&OfferedVersion>,
+) -> Diagnostic {
+    let hint = match offer {
+        Some(_) => NAME_PLATFORMS_HINT.into(),
+        None => hint!("run ", ["versions", addr], " to list the available versions"),
+    };
+    ExitCode::NotFound.error(format!("no platforms are listed for `{addr}` {version}")).hint(hint)
 }

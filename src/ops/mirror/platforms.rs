@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use crate::address::Platform;
-use crate::ops::OpError;
+use crate::failure::Diagnostic;
 use crate::ops::blocking::on_blocking_pool;
 use crate::store::MirrorStore;
 
 /// The platforms of all packages in a mirror, which need not exist yet.
-pub async fn platforms_of_mirror(store: &MirrorStore) -> Result<BTreeSet<Platform>, OpError> {
+pub async fn platforms_of_mirror(store: &MirrorStore) -> Result<BTreeSet<Platform>, Diagnostic> {
     if !store.exists() {
         return Ok(BTreeSet::new());
     }

@@ -11,17 +11,17 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::address::ProviderAddr;
 use crate::document::{PackageId, Verdict, WantedVersions, Withheld};
-use crate::failure::{Classify, ExitCode};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::lock::lock_mirror;
 use crate::ops::mirror::plan::wanted;
 use crate::ops::{
-    Action, Choice, Effect, OpError, PackageOutcome, PlatformChoice, ProvedMirrorSource, Reporter,
-    Summary, Wish,
+    Action, Choice, Effect, PackageOutcome, PlatformChoice, ProvedMirrorSource, Reporter, Summary,
+    Wish,
 };
 use crate::source::{LayoutUse, ReleasePolicy, RuledSource};
 use crate::store::{
-    FiledRecord, MirrorLock, MirrorStore, MirroredProvider, StoreError, WantedDates,
+    FiledRecord, MirrorError, MirrorLock, MirrorStore, MirroredProvider, WantedDates,
     WithheldVersions,
 };
 use crate::version::{Prereleases, Version};
@@ -71,7 +71,7 @@ struct Plan {
 pub async fn prune(
     request: &PruneRequest,
     reporter: &dyn Reporter,
-) -> Result<PruneOutcome, OpError> {
+) -> Result<PruneOutcome, Diagnostic> {
     let store = request.store.clone();
     on_blocking_pool(move || mirrored(&store)).await?;
     let (action, lock) = match request.effect {
@@ -98,7 +98,11 @@ pub async fn prune(
         return Ok(outcome);
     };
     if outcome.left == 0 && !outcome.summary.packages.is_empty() && !request.may_empty {
-        return Err(OpError::EmptyMirror { dir: request.store.root() });
+        let dir = request.store.root();
+        let message = format!("nothing in `{}` is needed, so it would become empty", dir.display());
+        return Err(ExitCode::Local
+            .error(message)
+            .hint("pass `--apply --all` if that is what you want"));
     }
     let (store, grace, age) = (request.store.clone(), request.grace, request.wanted_within);
     on_blocking_pool(move || {
@@ -110,14 +114,14 @@ pub async fn prune(
 }
 
 /// The versions in the mirror that the wishes select.
-async fn needed_of(request: &PruneRequest) -> Result<WantedVersions, OpError> {
+async fn needed_of(request: &PruneRequest) -> Result<WantedVersions, Diagnostic> {
     let source = ProvedMirrorSource::new(request.store.clone(), LayoutUse::Any);
     let source = Box::new(source.with_proved_versions());
     let source = RuledSource::new(source, Arc::clone(&request.policy));
     let (platforms, prereleases) = (PlatformChoice::All, Prereleases::ExactOnly);
     let wanted = wanted(&source, &request.wishes, &platforms, prereleases, request.jobs).await;
     // The mirror need not have everything.
-    let is_absent = |failure: &OpError| failure.exit_code() == ExitCode::NotFound;
+    let is_absent = |failure: &Diagnostic| failure.exit_code() == ExitCode::NotFound;
     if let Some(failure) = wanted.failures.into_iter().find(|failure| !is_absent(failure)) {
         return Err(failure);
     }
@@ -143,11 +147,10 @@ pub(in crate::ops) fn versions_of<'p>(
 }
 
 /// The providers in a mirror. Fails if the directory is not a mirror. Blocks.
-fn mirrored(store: &MirrorStore) -> Result<BTreeMap<ProviderAddr, MirroredProvider>, OpError> {
+fn mirrored(store: &MirrorStore) -> Result<BTreeMap<ProviderAddr, MirroredProvider>, Diagnostic> {
     let inventory = store.inventory()?;
     if inventory.is_empty() {
-        let dir = store.root();
-        return Err(OpError::NoMirror { whole: inventory.whole(&dir), dir });
+        return Err(inventory.no_mirror(&store.root()));
     }
     Ok(inventory.providers)
 }
@@ -157,7 +160,7 @@ fn plans(
     store: &MirrorStore,
     needed: &WantedVersions,
     grace: SignedDuration,
-) -> Result<Vec<Plan>, OpError> {
+) -> Result<Vec<Plan>, Diagnostic> {
     let none = BTreeSet::new();
     let plan = |addr| Plan::of(store, addr, needed.get(addr).unwrap_or(&none), grace);
     Ok(mirrored(store)?.keys().map(plan).collect::<Result<_, _>>()?)
@@ -169,7 +172,7 @@ impl Plan {
         addr: &ProviderAddr,
         needed: &BTreeSet<Version>,
         grace: SignedDuration,
-    ) -> Result<Self, StoreError> {
+    ) -> Result<Self, MirrorError> {
         let (proofs, withheld) = (store.proofs(addr)?, store.withheld(addr)?);
         let is_hidden =
             |version: &&Version| withheld.get(*version).is_some_and(Withheld::is_hidden);
@@ -199,7 +202,7 @@ impl Plan {
         store: &MirrorStore,
         lock: &MirrorLock,
         grace: SignedDuration,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         let addr = &self.addr;
         for version in &self.unneeded {
             store.withhold(lock, addr, version, &Withheld::Pruned { at: Timestamp::now() })?;

@@ -12,12 +12,13 @@ use jiff::Timestamp;
 
 use crate::address::ProviderAddr;
 use crate::document::{KnownProviders, WantedVersions, Withheld};
+use crate::failure::Diagnostic;
+use crate::ops::Effect;
 use crate::ops::blocking::on_blocking_pool;
-use crate::ops::mirror::decision::{Decision, Known, denied_here, take_postponed};
+use crate::ops::mirror::decision::{Decision, Known, RuleFailures, all_denied, denied_here};
 use crate::ops::mirror::plan::Wanted;
 use crate::ops::mirror::run::Run;
-use crate::ops::{Effect, OpError};
-use crate::store::{StoreError, WithheldVersions};
+use crate::store::{MirrorError, WithheldVersions};
 use crate::version::Version;
 
 impl Run<'_> {
@@ -27,36 +28,37 @@ impl Run<'_> {
         &self,
         wanted: &mut Wanted,
         providers: &mut BTreeSet<ProviderAddr>,
-    ) -> Vec<OpError> {
-        let mut failures = Vec::new();
+    ) -> RuleFailures {
+        let mut failures = RuleFailures::default();
         let concerned = self.concerned(providers).await.unwrap_or_else(|error| {
-            failures.push(error.into());
+            failures.all.push(error.into());
             providers.clone()
         });
-        failures.extend(self.warn_of_mistakes(&concerned, wanted).await.err().map(OpError::from));
+        failures
+            .all
+            .extend(self.warn_of_mistakes(&concerned, wanted).await.err().map(Diagnostic::from));
         let (mut changes, mut hidden, mut left) = (Vec::new(), 0, 0);
         for addr in concerned {
             match self.decide(&addr, wanted).await {
                 Ok(decision) => {
                     hidden += decision.newly_hidden();
                     left += decision.left;
-                    failures.extend(decision.spared(&addr, &self.store.root()));
+                    failures.postpone(decision.spared(&addr, &self.store.root()));
                     let is_change = decision.is_change();
-                    refuse(&addr, decision.refused, wanted, &mut failures);
+                    refuse(&addr, decision.refused, wanted, &mut failures.all);
                     changes.extend(is_change.then_some(addr));
                 }
-                Err(error) => failures.push(error.into()),
+                Err(error) => failures.all.push(error.into()),
             }
         }
         if hidden > 0 && left == 0 {
-            let dir = self.store.root();
-            failures.push(OpError::AllDenied { kind: "providers", dir });
+            failures.postpone(Some(all_denied("providers", &self.store.root())));
             return failures;
         }
         for addr in changes {
             match self.change(&addr, wanted).await {
-                Ok(refused) => refuse(&addr, refused, wanted, &mut failures),
-                Err(error) => failures.push(error.into()),
+                Ok(refused) => refuse(&addr, refused, wanted, &mut failures.all),
+                Err(error) => failures.all.push(error.into()),
             }
             providers.insert(addr);
         }
@@ -68,7 +70,7 @@ impl Run<'_> {
         &self,
         concerned: &BTreeSet<ProviderAddr>,
         wanted: &Wanted,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         let rules = &self.source.policy().rules;
         if rules.rulings.is_empty() {
             return Ok(());
@@ -82,7 +84,7 @@ impl Run<'_> {
             // The registry may have withdrawn some.
             let (store, asked) = (self.store.clone(), addr.clone());
             let there = on_blocking_pool(move || {
-                Ok::<_, StoreError>((store.versions(&asked)?, store.withheld(&asked)?))
+                Ok::<_, MirrorError>((store.versions(&asked)?, store.withheld(&asked)?))
             });
             let (there, withheld) = there.await?;
             versions.extend(there.into_iter().chain(withheld.into_keys()));
@@ -94,22 +96,11 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Applies the rules after the downloads, if `failures` say that clients would have seen nothing.
-    pub(super) async fn apply_postponed_rules(
-        &self,
-        providers: &mut BTreeSet<ProviderAddr>,
-        failures: &mut Vec<OpError>,
-    ) {
-        if take_postponed(failures) {
-            failures.extend(self.apply_rules(&mut Wanted::default(), providers).await);
-        }
-    }
-
     /// The providers that rules or earlier notes may change: of those in the mirror, and of `wanted`.
     async fn concerned(
         &self,
         wanted: &BTreeSet<ProviderAddr>,
-    ) -> Result<BTreeSet<ProviderAddr>, StoreError> {
+    ) -> Result<BTreeSet<ProviderAddr>, MirrorError> {
         let (rules, denied) = (&self.source.policy().rules, &self.request.notes.denied);
         let has_rules = !(rules.rulings.is_empty() && denied.is_empty());
         let mut concerned: BTreeSet<ProviderAddr> = denied.keys().cloned().collect();
@@ -117,7 +108,7 @@ impl Run<'_> {
         let store = self.store.clone();
         let mirrored = on_blocking_pool(move || {
             let inventory = store.exists().then(|| store.readable_inventory()).transpose()?;
-            Ok::<_, StoreError>(inventory.unwrap_or_default().0.providers)
+            Ok::<_, MirrorError>(inventory.unwrap_or_default().0.providers)
         });
         let mirrored = mirrored.await?.into_iter();
         let mirrored = mirrored.filter(|(_, there)| has_rules || there.withheld);
@@ -129,7 +120,7 @@ impl Run<'_> {
         &self,
         addr: &ProviderAddr,
         wanted: &Wanted,
-    ) -> Result<Decision<Version>, StoreError> {
+    ) -> Result<Decision<Version>, MirrorError> {
         let (store, asked, policy) = (self.store.clone(), addr.clone(), self.source.policy());
         let met = policy.denied(addr);
         let elsewhere = self.request.notes.denied.get(addr).cloned().unwrap_or_default();
@@ -147,7 +138,7 @@ impl Run<'_> {
                     .cloned()
                     .collect()
             };
-            Ok::<_, StoreError>(Known { versions, withheld, shown, met, elsewhere, unlisted })
+            Ok::<_, MirrorError>(Known { versions, withheld, shown, met, elsewhere, unlisted })
         });
         let wanted = wanted.packages.iter().filter(|id| id.addr == *addr);
         let wanted = wanted.map(|id| id.version.clone());
@@ -161,7 +152,7 @@ impl Run<'_> {
         &self,
         addr: &ProviderAddr,
         wanted: &Wanted,
-    ) -> Result<WithheldVersions, StoreError> {
+    ) -> Result<WithheldVersions, MirrorError> {
         if self.effect == Effect::Preview {
             let mut decision = self.decide(addr, wanted).await?;
             let refused = std::mem::take(&mut decision.refused);
@@ -180,14 +171,14 @@ impl Run<'_> {
             notes.try_for_each(|(version, why)| store.withhold(&lock, &changed, version, why))?;
             let unproved = store.release(&lock, &changed, release.keys())?;
             store.put_away(&changed, &store.withheld(&changed)?)?;
-            Ok::<_, StoreError>((lock, unproved))
+            Ok::<_, MirrorError>((lock, unproved))
         })
         .await?;
         let refused = std::mem::take(&mut decision.refused);
         self.warn(addr, decision, &unproved);
         match self.write_views(lock, addr).await {
             // The end of the run decides.
-            Ok(_) | Err(StoreError::Undecided { .. }) => Ok(refused),
+            Ok(_) | Err(MirrorError::Undecided(_)) => Ok(refused),
             Err(error) => Err(error),
         }
     }
@@ -206,7 +197,7 @@ impl Run<'_> {
         &self,
         providers: &BTreeSet<ProviderAddr>,
         needed: &WantedVersions,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         let mut held: BTreeMap<String, WithheldVersions> = BTreeMap::new();
         for refused in self.source.policy().refused().iter().filter(|it| !it.is_denied()) {
             if let Ok(version) = refused.version.parse() {
@@ -247,7 +238,7 @@ fn refuse(
     addr: &ProviderAddr,
     refused: WithheldVersions,
     wanted: &mut Wanted,
-    failures: &mut Vec<OpError>,
+    failures: &mut Vec<Diagnostic>,
 ) {
     wanted.packages.retain(|id| id.addr != *addr || !refused.contains_key(&id.version));
     for (version, reason) in refused {

@@ -12,7 +12,7 @@ use tracing::Instrument;
 use crate::address::{ProviderAddr, Tool};
 use crate::disk::{self, DiskError, TempFile};
 use crate::document::{PackageId, Release, Voucher, Wants};
-use crate::failure::with_causes;
+use crate::failure::{Classify, Diagnostic, ExitCode, hint, with_causes};
 use crate::hash::{HashScheme, PackageHash};
 use crate::ops::blocking::{on_blocking_pool, prove};
 use crate::ops::mirror::key_trust::KeyTrust;
@@ -26,13 +26,13 @@ use crate::ops::packages::fetch::{Fetched, new_file_alone};
 use crate::ops::packages::pipeline::{Prepared, Slot, heaviest_first};
 use crate::ops::spans::{package_span, provider_span};
 use crate::ops::{
-    Action, Choice, Effect, Exceptions, Fetcher, MissingPlatformPolicy, NewKeys, OpError,
-    PackageFailure, PackageOutcome, PlatformChoice, Reporter, SignerFiles, Stage, Summary, Wish,
+    Action, Choice, Effect, Exceptions, Fetcher, MissingPlatformPolicy, NewKeys, PackageFailure,
+    PackageOutcome, PlatformChoice, Reporter, SignerFiles, Stage, Summary, Wish,
 };
 use crate::package::{ArchiveError, KnownContents, seconds_since_1970};
 use crate::source::{PackageLocation, PackageMeta, Proof, ShasumsProof, Source};
 use crate::store::{
-    KeptPackage, MirrorInventory, MirrorLock, MirrorStore, Offer, PresentCheck, StoreError,
+    KeptPackage, MirrorError, MirrorInventory, MirrorLock, MirrorStore, Offer, PresentCheck,
 };
 use crate::version::{Prereleases, Version};
 
@@ -72,12 +72,12 @@ pub async fn plan_mirror(
     wanted.packages.retain(|id| !request.except.has(id));
     let mut providers = wanted.packages.iter().map(|id| id.addr.clone()).collect();
     let refused = run.apply_rules(&mut wanted, &mut providers).await;
-    wanted.failures.extend(refused);
+    wanted.failures.extend(refused.all);
     let mut summary =
         Summary { packages: Vec::new(), failures: wanted.failures, ..Summary::default() };
     for id in wanted.packages {
         let outcome = match request.kept(store, &run.key_trust, &id).await {
-            Err(error) => PackageOutcome::failed("mirror", id.clone(), error.into()),
+            Err(error) => PackageOutcome::failed("mirror", id.clone(), error),
             Ok(Some(kept)) => kept_outcome(id, kept),
             Ok(None) if wanted.unlisted.contains(&id) => request.unlisted(id),
             Ok(None) => PackageOutcome::done(id, Action::WouldFetch, None, None),
@@ -120,7 +120,7 @@ pub async fn mirror(
     wanted.packages.retain(|id| !request.except.has(id));
     let mut providers = wanted.packages.iter().map(|id| id.addr.clone()).collect();
     let refused = run.apply_rules(&mut wanted, &mut providers).await;
-    wanted.failures.extend(refused);
+    wanted.failures.extend_from_slice(&refused.all);
     fetcher.reporter.planned(wanted.packages.len());
     let mut packages = run.keep_present(&mut wanted.packages).await;
     let prepare = |id| run.prepare(id);
@@ -128,11 +128,13 @@ pub async fn mirror(
     packages
         .extend(heaviest_first(wanted.packages, request.jobs, package_span, prepare, work).await);
     let mut summary = Summary { packages, failures: wanted.failures, ..Summary::default() };
-    run.apply_postponed_rules(&mut providers, &mut summary.failures).await;
+    if refused.take_postponed(&mut summary.failures) {
+        summary.failures.extend(run.apply_rules(&mut Wanted::default(), &mut providers).await.all);
+    }
     run.prove_unrecorded(&providers, &mut summary).await;
     summary.sort();
     let noted = run.note_held_back(&providers, &needed.providers).await;
-    summary.failures.extend(noted.err().map(OpError::Store));
+    summary.failures.extend(noted.err().map(Diagnostic::from));
     run.complete_views(providers, &mut summary).await;
     let leftovers = store.clone();
     on_blocking_pool(move || leftovers.remove_leftovers()).await;
@@ -148,7 +150,7 @@ pub async fn mirror(
         );
     }
     let remembered = run.key_trust.remember(&request.signers, request.new_keys);
-    summary.failures.extend(remembered.await.err().map(OpError::Store));
+    summary.failures.extend(remembered.await.err());
     summary
 }
 
@@ -181,7 +183,7 @@ impl MirrorRequest {
         store: &MirrorStore,
         key_trust: &KeyTrust,
         id: &PackageId,
-    ) -> Result<Option<KeptPackage>, StoreError> {
+    ) -> Result<Option<KeptPackage>, MirrorError> {
         let proofs = key_trust.proofs(store, &id.addr).await?;
         let (store, id, present) = (store.clone(), id.clone(), self.present);
         prove(move || match present {
@@ -195,11 +197,13 @@ impl MirrorRequest {
     fn unlisted(&self, id: PackageId) -> PackageOutcome {
         match self.missing_platform {
             MissingPlatformPolicy::Skip => PackageOutcome::done(id, Action::Skipped, None, None),
-            MissingPlatformPolicy::Error => PackageOutcome::failed(
-                "mirror",
-                id.clone(),
-                PackageFailure::NotListed { id: Box::new(id.clone()) },
-            ),
+            MissingPlatformPolicy::Error => {
+                let PackageId { addr, version, platform } = &id;
+                let message = format!("`{addr}` {version} is not available for `{platform}`");
+                let hint = hint!("run ", ["versions", addr], " to list the available versions")
+                    .or("use `--missing-platform skip`");
+                PackageOutcome::failed("mirror", id, ExitCode::NotFound.error(message).hint(hint))
+            }
         }
     }
 }
@@ -270,7 +274,7 @@ impl<'a> Run<'a> {
 impl Run<'_> {
     /// Notes what `prune` has to keep: before anything else, since this run may take long, and again at
     /// its end.
-    async fn note_wanted(&self, needed: &Wants) -> Result<(), StoreError> {
+    async fn note_wanted(&self, needed: &Wants) -> Result<(), MirrorError> {
         let (store, wants) = (self.store.clone(), needed.clone());
         let is_noted = move || wants.providers.is_empty() || store.is_wanted_noted(&wants);
         // A mirror that needs no changes may be read-only.
@@ -413,7 +417,11 @@ impl Run<'_> {
                 }
                 Ok(got) if !is_checked && store.is_unproved(&id)? => {
                     store.forget(&id, got)?;
-                    Err(StoreError::OtherArchive { id: Box::new(id), got, expected })
+                    let error = ExitCode::Verification.error(format!(
+"the mirror has another archive for {id}: its SHA-256 is `{got}`, but the source announces `{expected}`"
+));
+let hint = "find out where it comes from; `--check` replaces it with the one of the source";
+Err(PackageFailure::OtherArchive(error.hint(hint)))
                 }
                 Ok(_) | Err(_) => Ok(()),
             }
@@ -447,12 +455,18 @@ impl Run<'_> {
     pub(super) fn failed(&self, id: PackageId, failure: PackageFailure) -> PackageOutcome {
         let is_missing =
             matches!(&failure, PackageFailure::Source(error) if error.is_missing_platform());
-        if matches!(&failure, PackageFailure::Store(StoreError::OtherArchive { .. })) {
+        if matches!(&failure, PackageFailure::OtherArchive(_)) {
             self.disproved().insert(id.clone());
         }
         let is_unproved = self.unproved().contains(&id);
         let outcome = if is_unproved {
-            PackageOutcome::failed("mirror", id, PackageFailure::Unproved(Box::new(failure)))
+            // The package could not be downloaded again either.
+            let is_refused = failure.exit_code() == ExitCode::Verification;
+            let message =
+                "the package in the mirror could not be verified and was removed from the index";
+            let error =
+                Diagnostic::from(failure).context(message).with_exit_code(ExitCode::Verification);
+            PackageOutcome { is_refused, ..PackageOutcome::failed("mirror", id, error) }
         } else if is_missing && self.request.missing_platform == MissingPlatformPolicy::Skip {
             PackageOutcome::done(id, Action::Skipped, None, None)
         } else {
@@ -521,7 +535,7 @@ impl Run<'_> {
         if self.is_due(&id) && !self.key_trust.is_doubtful(self.store, &id.addr).await? {
             match self.write_views(lock, &id.addr).await {
                 // The end of the run decides.
-                Ok(_) | Err(StoreError::Undecided { .. }) => {}
+                Ok(_) | Err(MirrorError::Undecided(_)) => {}
                 Err(error) => return Err(error.into()),
             }
         }
@@ -598,7 +612,7 @@ impl Run<'_> {
             match current {
                 Ok(Some(left_out)) => self.tell_left_out(&addr, left_out),
                 Ok(None) => outdated.push(addr),
-                Err(error) => summary.failures.push(OpError::Store(error)),
+                Err(error) => summary.failures.push(error.into()),
             }
         }
         self.key_trust.forget_proofs();
@@ -607,16 +621,16 @@ impl Run<'_> {
         let mut completed =
             stream::iter(outdated).map(complete).buffered(self.store.tree().writers());
         while let Some(result) = completed.next().await {
-            summary.failures.extend(result.err().map(OpError::Store));
+            summary.failures.extend(result.err().map(Diagnostic::from));
         }
     }
 
-    async fn current_views(&self, addr: &ProviderAddr) -> Result<Option<usize>, StoreError> {
+    async fn current_views(&self, addr: &ProviderAddr) -> Result<Option<usize>, MirrorError> {
         let (store, proofs) = (self.store.clone(), self.key_trust.proofs(self.store, addr).await?);
         on_blocking_pool(move || store.current_views(&proofs)).await
     }
 
-    async fn complete_views_of(&self, addr: &ProviderAddr) -> Result<(), StoreError> {
+    async fn complete_views_of(&self, addr: &ProviderAddr) -> Result<(), MirrorError> {
         let (_turn, lock) = self.lock().await?;
         let left_out = self.write_views(lock, addr).await?;
         self.tell_left_out(addr, left_out);
@@ -641,7 +655,7 @@ impl Run<'_> {
         &self,
         lock: MirrorLock,
         addr: &ProviderAddr,
-    ) -> Result<usize, StoreError> {
+    ) -> Result<usize, MirrorError> {
         if self.key_trust.is_disputed(self.store, addr) {
             return Ok(0);
         }
@@ -657,7 +671,7 @@ impl Run<'_> {
 
     /// Waits for access to the mirror's documents: first among the tasks of this process, then among
     /// processes. In a directory, it is exclusive. Dropping the future stops the wait.
-    pub(super) async fn lock(&self) -> Result<(Turn<'_>, MirrorLock), StoreError> {
+    pub(super) async fn lock(&self) -> Result<(Turn<'_>, MirrorLock), MirrorError> {
         // It is never closed.
         let turn = self.turns.acquire().await.ok();
         let lock = lock_mirror(self.store, self.fetcher.reporter).await?;
@@ -672,12 +686,18 @@ async fn refuse_second_places(store: &MirrorStore, summary: &mut Summary) {
         Ok(found) => found,
         Err(error) => (MirrorInventory::default(), vec![error]),
     };
-    let unreadable = failures.into_iter().map(StoreError::from);
+    let unreadable = failures.into_iter().map(Diagnostic::from);
     let wanted: BTreeSet<&PackageId> = summary.packages.iter().map(|it| &it.id).collect();
     let odd = inventory.odd_places().into_iter().map(|(id, path)| (id, store.tree().place(&path)));
     let second = odd.filter(|(id, _)| wanted.contains(id));
-    let second = second.map(|(id, path)| StoreError::SecondPlace { id: Box::new(id), path });
-    let found: Vec<OpError> = unreadable.chain(second).map(OpError::Store).collect();
+    let second = second.map(|(id, path)| {
+        let path = path.display();
+        let message = format!(
+            "{id} also exists in `{path}`, from which `terraform` and `tofu` may install it"
+        );
+        ExitCode::Verification.error(message).hint(format!("delete `{path}`"))
+    });
+    let found: Vec<Diagnostic> = unreadable.chain(second).collect();
     summary.failures.extend(found);
 }
 
@@ -726,4 +746,10 @@ pub(super) fn offer(meta: &PackageMeta) -> Offer {
 
 pub(super) fn kept_outcome(id: PackageId, kept: KeptPackage) -> PackageOutcome {
     PackageOutcome::done(id, Action::Kept, Some(kept.verdict), Some(kept.size))
+}
+
+impl From<MirrorError> for PackageFailure {
+    fn from(error: MirrorError) -> Self {
+        if let MirrorError::Disk(error) = error { error.into() } else { Self::Other(error.into()) }
+    }
 }

@@ -15,7 +15,7 @@ use crate::ops::packages::pipeline::{Prepared, heaviest_first};
 use crate::ops::spans::package_span;
 use crate::ops::{Action, PackageFailure, PackageOutcome, Summary};
 use crate::source::{PackageMeta, SourceError};
-use crate::store::{PresentCheck, StoreError};
+use crate::store::{MirrorError, PresentCheck};
 
 impl Run<'_> {
     /// The outcome for a package whose source cannot be asked. An archive that is there and that
@@ -87,7 +87,7 @@ impl Run<'_> {
         summary.packages.extend(changed.into_values());
     }
 
-    async fn unproved_of(&self, addr: &ProviderAddr) -> Result<Vec<PackageId>, StoreError> {
+    async fn unproved_of(&self, addr: &ProviderAddr) -> Result<Vec<PackageId>, MirrorError> {
         let (store, proofs) = (self.store.clone(), self.key_trust.proofs(self.store, addr).await?);
         on_blocking_pool(move || store.unproved(&proofs)).await
     }

@@ -9,11 +9,13 @@ use jiff::SignedDuration;
 use crate::address::{ProviderAddr, Tool};
 use crate::config::{ProviderRequest, RootModule, place_in_repository};
 use crate::document::{ProviderLock, Wants};
+use crate::failure::Diagnostic;
 use crate::hash::PackageHash;
 use crate::http::SpecifiedBy;
+use crate::ops::lock_text::no_lock_file;
 use crate::ops::roots::lock_file::{adopted, read_lock_file, read_locks};
 use crate::ops::roots::requirements::root_requirements;
-use crate::ops::{Choice, OpError, RootRequirements, Warnings};
+use crate::ops::{Choice, RootRequirements, Warnings};
 use crate::store::{MirrorStore, WithheldVersions};
 use crate::version::{Latest, Prereleases, Version, VersionConstraints};
 
@@ -72,13 +74,12 @@ pub fn wishes_of_requests(
 }
 
 /// The wishes for everything that a mirror has. Blocks.
-pub fn wishes_of_mirror(store: &MirrorStore) -> Result<Vec<Wish>, OpError> {
+pub fn wishes_of_mirror(store: &MirrorStore) -> Result<Vec<Wish>, Diagnostic> {
     let inventory = store.inventory()?;
     let has_packages = !(inventory.is_empty() && store.module_inventory()?.is_empty());
     // If nothing is new, a disk only says what is wanted.
     if !has_packages && store.last_wanted()?.is_empty() {
-        let dir = store.root();
-        return Err(OpError::NoMirror { whole: inventory.whole(&dir), dir });
+        return Err(inventory.no_mirror(&store.root()));
     }
     let mut wishes = Vec::new();
     for (addr, provider) in inventory.providers {
@@ -110,7 +111,7 @@ pub struct MirrorNotes {
 }
 
 /// Reads the notes of another mirror, so that what is denied or needed there is so here. Blocks.
-pub fn notes_of_mirror(store: &MirrorStore) -> Result<MirrorNotes, OpError> {
+pub fn notes_of_mirror(store: &MirrorStore) -> Result<MirrorNotes, Diagnostic> {
     /// As long as `prune` counts them by default.
     const AGE: SignedDuration = SignedDuration::from_hours(90 * 24);
     let wanted = store.wanted_for_others(AGE)?;
@@ -128,8 +129,8 @@ pub fn notes_of_mirror(store: &MirrorStore) -> Result<MirrorNotes, OpError> {
 pub fn wishes_of_root(
     root: &RootModule,
     options: WishOptions,
-    failures: &mut Vec<OpError>,
-) -> Result<Vec<Wish>, OpError> {
+    failures: &mut Vec<Diagnostic>,
+) -> Result<Vec<Wish>, Diagnostic> {
     let mut required = root_requirements(root, Warnings::Show)?;
     failures.extend(required.missing_module());
     failures.append(&mut required.failures);
@@ -141,7 +142,7 @@ pub(in crate::ops) fn wishes_of_required(
     required: RootRequirements,
     root: &RootModule,
     options: WishOptions,
-) -> Result<Vec<Wish>, OpError> {
+) -> Result<Vec<Wish>, Diagnostic> {
     let locks = read_locks(root)?;
     let locks = adopted(locks, root.tool, Warnings::Show);
     let (mut wishes, by) = (Vec::new(), Some(place_in_repository(&root.dir)));
@@ -179,10 +180,10 @@ pub fn wishes_of_lock_file(
     path: &Path,
     tool: Tool,
     hosts: LockedHosts,
-) -> Result<Vec<Wish>, OpError> {
+) -> Result<Vec<Wish>, Diagnostic> {
     // Elsewhere a missing file means that nothing is locked, but the user named this one.
     if !path.exists() {
-        return Err(OpError::NoLockFile { path: path.to_owned() });
+        return Err(no_lock_file(path));
     }
     let locks = read_lock_file(path, None, tool)?;
     let wish = |(locked, lock): (&ProviderAddr, &Arc<ProviderLock>)| {

@@ -3,7 +3,6 @@
 
 use std::path::{Path, PathBuf};
 
-use super::ModuleMirrorError;
 use crate::address::PackageDir;
 use crate::document::{
     CommitId, KeptFile, LockedModule, ModuleEvidence, ModuleHash, PackageIdentity,
@@ -61,7 +60,7 @@ impl Expected {
     }
 
     /// Rejects a commit that is not the locked one, before anything of it is fetched.
-    pub(super) fn check_commit(&self, commit: &CommitId) -> Result<(), ModuleMirrorError> {
+    pub(super) fn check_commit(&self, commit: &CommitId) -> Result<(), ModuleInstallError> {
         let is_other = |it: &&LockedModule| commit_of(&it.identity).is_some_and(|it| it != commit);
         match self.locked.iter().find(is_other) {
             None => Ok(()),
@@ -70,12 +69,11 @@ impl Expected {
     }
 
     /// Compares the directory that a registry names for the module with the locked one.
-    pub(super) fn check_directory(&self, prefix: &PackageDir) -> Result<(), ModuleMirrorError> {
+    pub(super) fn check_directory(&self, prefix: &PackageDir) -> Result<(), ModuleInstallError> {
         // For other sources, the files show where a pattern leads.
         for locked in self.locked.iter().filter(|it| it.version.is_some()) {
             let named = PackageDir::of_source(&locked.source).map_err(ModuleFetchError::from)?;
-            let checked = check_directory(locked, &prefix.join(&named));
-            checked.map_err(ModuleInstallError::from)?;
+            check_directory(locked, &prefix.join(&named))?;
         }
         Ok(())
     }
@@ -85,7 +83,7 @@ impl Expected {
         &self,
         dir: &Path,
         identity: &PackageIdentity,
-    ) -> Result<(), ModuleMirrorError> {
+    ) -> Result<(), ModuleInstallError> {
         if self.locked.is_empty() {
             return Ok(());
         }
@@ -93,7 +91,7 @@ impl Expected {
         let identity = identity.clone();
         let received = Received::new(identity, whole);
         for locked in &self.locked {
-            check_received(&received, &hash, locked).map_err(ModuleInstallError::from)?;
+            check_received(&received, &hash, locked)?;
         }
         Ok(())
     }
@@ -104,18 +102,14 @@ impl Expected {
         &self,
         dir: &Path,
         identity: &PackageIdentity,
-    ) -> Result<FarSideFit, ModuleMirrorError> {
+    ) -> Result<FarSideFit, ModuleInstallError> {
         self.check(dir, identity).await?;
         if self.locked.is_empty() {
             return Ok(FarSideFit::Fits);
         }
         let dir = dir.to_owned();
         let has_links = on_blocking_pool(move || has_links(&dir)).await;
-        if has_links.map_err(ModuleInstallError::from)? {
-            Ok(FarSideFit::Refused)
-        } else {
-            Ok(FarSideFit::Fits)
-        }
+        if has_links? { Ok(FarSideFit::Refused) } else { Ok(FarSideFit::Fits) }
     }
 
     /// Compares a registry's package in the mirror, unpacked in `dir`, with the help of its
@@ -124,7 +118,7 @@ impl Expected {
         &self,
         dir: &Path,
         evidence: &ModuleEvidence,
-    ) -> Result<FarSideFit, ModuleMirrorError> {
+    ) -> Result<FarSideFit, ModuleInstallError> {
         if self.locked.is_empty() {
             return Ok(FarSideFit::Fits);
         }
@@ -146,7 +140,7 @@ impl Expected {
         Ok(fit)
     }
 
-    async fn hashed(&self, dir: &Path) -> Result<(PathBuf, ModuleHashes), ModuleMirrorError> {
+    async fn hashed(&self, dir: &Path) -> Result<(PathBuf, ModuleHashes), ModuleInstallError> {
         let (mut dir, parts) = (dir.to_owned(), self.parts.clone());
         let hashed = on_blocking_pool(move || {
             for part in &parts {
@@ -156,7 +150,7 @@ impl Expected {
             Ok::<_, ModuleFetchError>((dir, hash))
         });
         let (dir, hash) = hashed.await?;
-        Ok((dir, hash.map_err(ModuleInstallError::from)?))
+        Ok((dir, hash?))
     }
 }
 
@@ -175,7 +169,7 @@ fn mismatch(
     locked: &LockedModule,
     got: PackageIdentity,
     hash: Option<ModuleHash>,
-) -> ModuleMirrorError {
+) -> ModuleInstallError {
     let mismatch = ModuleMismatch { locked: locked.clone(), identity: Some(got), hash };
-    ModuleInstallError::LockMismatch(Box::new(mismatch)).into()
+    ModuleInstallError::LockMismatch(Box::new(mismatch))
 }

@@ -22,7 +22,7 @@ use crate::ops::Reporter;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::lock::lock_mirror;
 use crate::store::{
-    FLAT_LOCATION, MirrorStore, ModuleInventory, OciMirrorPlace, StoreError, download_answer,
+    FLAT_LOCATION, MirrorError, MirrorStore, ModuleInventory, OciMirrorPlace, download_answer,
 };
 
 /// The directory with the settings, below the mirror's root.
@@ -51,7 +51,7 @@ pub async fn write_far_side(
     store: &MirrorStore,
     settings: Option<FarSideSettings>,
     reporter: &dyn Reporter,
-) -> Result<(), StoreError> {
+) -> Result<(), MirrorError> {
     let Some(found) = look(store, settings.clone()).await? else {
         return Ok(());
     };
@@ -75,7 +75,7 @@ pub async fn write_far_side(
 async fn look(
     store: &MirrorStore,
     settings: Option<FarSideSettings>,
-) -> Result<Option<NextFarSide>, StoreError> {
+) -> Result<Option<NextFarSide>, MirrorError> {
     let store = store.clone();
     on_blocking_pool(move || next_far_side(&store, settings)).await
 }
@@ -84,7 +84,7 @@ async fn look(
 async fn look_again(
     store: &MirrorStore,
     settings: Option<FarSideSettings>,
-) -> Result<Option<NextFarSide>, StoreError> {
+) -> Result<Option<NextFarSide>, MirrorError> {
     let modules = store.modules();
     on_blocking_pool(move || modules.look_again(Path::new(""))).await?;
     look(store, settings).await
@@ -121,7 +121,7 @@ enum Address {
 fn next_far_side(
     store: &MirrorStore,
     settings: Option<FarSideSettings>,
-) -> Result<Option<NextFarSide>, StoreError> {
+) -> Result<Option<NextFarSide>, MirrorError> {
     let tree = &**store.tree();
     if tree.clients() == Clients::Oci {
         let place = store.root().to_string_lossy().parse::<OciMirrorPlace>();
@@ -166,7 +166,7 @@ fn next_far_side(
 
 /// Compares the settings of a mirror in an OCI registry with newly generated ones. Copies of a mirror have those
 /// of the original.
-fn check_oci_files(store: &MirrorStore) -> Result<FarSideState, StoreError> {
+fn check_oci_files(store: &MirrorStore) -> Result<FarSideState, MirrorError> {
     let (tree, config) = (store.tree(), Path::new(CLIENT_DIR).join(OCI_CONFIG));
     let here = store.root().to_string_lossy().parse::<OciMirrorPlace>().ok();
     let config = tree.read(&config, README_CAP)?.unwrap_or_default();
@@ -196,7 +196,7 @@ fn check_oci_files(store: &MirrorStore) -> Result<FarSideState, StoreError> {
 fn oci_files(
     store: &MirrorStore,
     place: &OciMirrorPlace,
-) -> Result<Vec<(PathBuf, String)>, StoreError> {
+) -> Result<Vec<(PathBuf, String)>, MirrorError> {
     let modules = store.modules();
     let mut newest = BTreeMap::new();
     for (addr, version, dir) in store.module_inventory()?.modules {
@@ -219,7 +219,7 @@ fn oci_files(
     Ok(vec![(config, far.cli_config()), (README_NAME.into(), far.readme())])
 }
 
-fn has_settings(tree: &dyn FileTree) -> Result<bool, StoreError> {
+fn has_settings(tree: &dyn FileTree) -> Result<bool, MirrorError> {
     let entries = tree.directory().map_or_else(
         || Ok(!tree.entries(Path::new(CLIENT_DIR))?.is_empty()),
         |dir| dir.join(CLIENT_DIR).is_there(),
@@ -277,14 +277,14 @@ pub(in crate::ops) struct FarSideState {
 pub(in crate::ops) fn check_far_side(
     store: &MirrorStore,
     inventory: &ModuleInventory,
-) -> Result<FarSideState, StoreError> {
+) -> Result<FarSideState, MirrorError> {
     let tree = &**store.tree();
     if tree.clients() == Clients::Oci {
         return check_oci_files(store);
     }
     let (path, readme) = (PathBuf::from(README_NAME), Readme::of(tree));
     if !has_settings(tree)? {
-        let is_mirror = || Ok::<_, StoreError>(!store.inventory()?.providers.is_empty());
+        let is_mirror = || Ok::<_, MirrorError>(!store.inventory()?.providers.is_empty());
         let is_stray = readme != Readme::Absent && (!inventory.is_empty() || is_mirror()?);
         return Ok(FarSideState {
             stray: is_stray.then(|| tree.place(&path)).into_iter().collect(),
@@ -345,7 +345,7 @@ fn leaving(
     store: &MirrorStore,
     inventory: &ModuleInventory,
     far: &FarSide,
-) -> Result<Vec<(PathBuf, String)>, StoreError> {
+) -> Result<Vec<(PathBuf, String)>, MirrorError> {
     let (modules, mut leaving) = (store.modules(), Vec::new());
     for (_, file) in &inventory.archives {
         let location = modules.evidence_of(file)?.location;
@@ -389,7 +389,7 @@ fn has_target(far: &FarSide, location: &str) -> bool {
 }
 
 /// Where the mirror is served, according to its own files.
-fn known_settings(store: &MirrorStore) -> Result<Option<FarSideSettings>, StoreError> {
+fn known_settings(store: &MirrorStore) -> Result<Option<FarSideSettings>, MirrorError> {
     store.document(&Path::new(CLIENT_DIR).join(SETTINGS_NAME), FarSideSettings::parse)
 }
 
@@ -408,7 +408,10 @@ fn files(far: &FarSide) -> Vec<(PathBuf, String)> {
 }
 
 /// The files that are missing or have another text than they should.
-fn changed_files(tree: &dyn FileTree, far: &FarSide) -> Result<Vec<(PathBuf, String)>, StoreError> {
+fn changed_files(
+    tree: &dyn FileTree,
+    far: &FarSide,
+) -> Result<Vec<(PathBuf, String)>, MirrorError> {
     let mut changed = Vec::new();
     for (path, text) in files(far) {
         match tree.read(&path, text.len() as u64) {
@@ -444,7 +447,7 @@ fn far_side(
     store: &MirrorStore,
     inventory: &ModuleInventory,
     settings: FarSideSettings,
-) -> Result<FarSide, StoreError> {
+) -> Result<FarSide, MirrorError> {
     let (modules, providers) = (store.modules(), store.inventory()?.providers);
     let hosts_of_modules = inventory.modules.iter().map(|(addr, ..)| addr.hostname());
     let hosts = providers.keys().map(ProviderAddr::hostname).chain(hosts_of_modules);

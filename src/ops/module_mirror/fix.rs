@@ -5,19 +5,20 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use super::MirrorModulesRequest;
 use super::expected::Expected;
 use super::far_side::{CLIENT_DIR, README_NAME, write_far_side};
 use super::packages::{Packages, expect_same, kept_file};
 use super::rules::DeniedModules;
-use super::{MirrorModulesRequest, ModuleMirrorError};
 use crate::address::{ModuleSource, PackagePlace, RemoteModule};
 use crate::document::ModuleEvidence;
-use crate::failure::{Classify, ExitCode};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::http::SpecifiedBy;
-use crate::ops::{ModuleOrigins, OpError, Remedy, Reporter, Verification};
+use crate::ops::module_mirror::packages::mirror_error;
+use crate::ops::{ModuleOrigins, Remedy, Reporter, Verification};
 use crate::registry::NamedModule;
 use crate::source::{CheckoutPart, GitSource, ServedRepository};
-use crate::store::{MirrorStore, ModuleInventory, ModuleMirror, StoreError};
+use crate::store::{MirrorError, MirrorStore, ModuleInventory, ModuleMirror};
 
 /// Repairs the problems that were found in the modules of the mirror `documents`, and returns the
 /// errors.
@@ -27,7 +28,7 @@ pub async fn fix_modules(
     reporter: &dyn Reporter,
     request: &MirrorModulesRequest,
     found: &Verification,
-) -> Vec<OpError> {
+) -> Vec<Diagnostic> {
     let mendable = found.remaining().filter(|it| it.kind.remedy() == Remedy::Mend);
     let (store, root) = (documents.modules(), documents.root());
     let below = |path: &PathBuf| Some(path.strip_prefix(&root).ok()?.to_owned());
@@ -45,13 +46,13 @@ pub async fn fix_modules(
     }
     let packages = Packages::new(origins, documents, reporter, request);
     let work = async {
-        let applied = packages.apply_rules(&DeniedModules::new()).await;
+        let applied = packages.apply_rules(&DeniedModules::new()).await.all;
         let inventory = packages.in_store(ModuleInventory::of).await?;
         let fixing = Fixing { packages, paths };
         let mut failures = fixing.all(&inventory).await;
         failures.extend(applied);
         write_far_side(documents, None, reporter).await?;
-        Ok::<_, StoreError>(failures)
+        Ok::<_, MirrorError>(failures)
     };
     work.await.unwrap_or_else(|error| vec![error.into()])
 }
@@ -63,7 +64,7 @@ struct Fixing<'f> {
 }
 
 impl Fixing<'_> {
-    async fn all(&self, inventory: &ModuleInventory) -> Vec<OpError> {
+    async fn all(&self, inventory: &ModuleInventory) -> Vec<Diagnostic> {
         let mut failures = Vec::new();
         for (addr, version, dir) in &inventory.modules {
             let is_listed = !self.is_about(&self.packages.store.module_dir(addr).join("versions"));
@@ -72,7 +73,7 @@ impl Fixing<'_> {
             }
             let mended = async {
                 self.restate(dir).await?;
-                self.packages.mend_module(addr, version).await
+                self.packages.mend_module(addr, version).await.map_err(Diagnostic::from)
             };
             let mended = mended.await;
             if mended.as_ref().is_err_and(is_away) {
@@ -100,8 +101,8 @@ impl Fixing<'_> {
     async fn delete_damaged(
         &self,
         archive: PathBuf,
-        evidence: Result<ModuleEvidence, StoreError>,
-    ) -> Result<(), OpError> {
+        evidence: Result<ModuleEvidence, MirrorError>,
+    ) -> Result<(), Diagnostic> {
         let (evidence, place) = (evidence?, self.packages.store.place(&archive));
         let (_turn, lock) = self.packages.lock().await?;
         let delete = move |store: &ModuleMirror| store.delete_damaged(&lock, &archive, &evidence);
@@ -116,7 +117,7 @@ impl Fixing<'_> {
 
     /// Rewrites the response to `download`, which only repeats evidence. Removes an unreadable
     /// list, because it can be generated from the modules that are present.
-    async fn restate(&self, dir: &Path) -> Result<(), ModuleMirrorError> {
+    async fn restate(&self, dir: &Path) -> Result<(), Diagnostic> {
         let dir = dir.to_owned();
         let (_turn, lock) = self.packages.lock().await?;
         self.packages.in_store(move |store| store.restate(&lock, &dir)).await?;
@@ -124,7 +125,7 @@ impl Fixing<'_> {
     }
 
     /// Repairs archives, and repositories with their lists.
-    async fn other(&self, path: &Path) -> Result<(), ModuleMirrorError> {
+    async fn other(&self, path: &Path) -> Result<(), Diagnostic> {
         let store = &self.packages.store;
         let is_repository = |dir: &&Path| dir.extension().is_some_and(|it| it == "git");
         if path.starts_with(store.repositories_dir())
@@ -156,7 +157,7 @@ impl Fixing<'_> {
 
     /// Clones a damaged repository again from the URL in its evidence, if that URL belongs to this
     /// place.
-    async fn clone_again(&self, bare: &Path) -> Result<(), ModuleMirrorError> {
+    async fn clone_again(&self, bare: &Path) -> Result<(), Diagnostic> {
         let store = &self.packages.store;
         let evidence = self.packages.evidence_in(bare).await?;
         for url in evidence.sources {
@@ -201,11 +202,10 @@ impl Fixing<'_> {
 }
 
 /// Whether a package could not be fetched. If it could, but is another one, people have to find out why.
-fn is_away(error: &ModuleMirrorError) -> bool {
+fn is_away(error: &Diagnostic) -> bool {
     error.exit_code() != ExitCode::Verification
 }
 
-fn failure(label: String, mended: Result<(), ModuleMirrorError>) -> Option<OpError> {
-    let source = Box::new(mended.err()?);
-    Some(OpError::ModuleMirror { label, source })
+fn failure(label: String, mended: Result<(), Diagnostic>) -> Option<Diagnostic> {
+    mended.err().map(|error| mirror_error(label, error))
 }

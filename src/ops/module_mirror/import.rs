@@ -23,30 +23,29 @@ use std::sync::Arc;
 use tracing::Instrument;
 use url::Url;
 
+use super::MirrorModulesRequest;
 use super::disk_evidence::{agreed, check_archive, check_module, check_repository, expect_asked};
 use super::mirror_hosts::MirrorHosts;
 use super::packages::Packages;
 use super::rules::DeniedModules;
-use super::{MirrorModulesRequest, ModuleMirrorError};
 use crate::address::{ModuleAddr, PackagePlace, RemoteModule};
 use crate::disk::{self, DiskError, TempFile};
 use crate::document::{KeptFile, ModuleEvidence, ServicePath};
-use crate::failure::{Classify as _, ExitCode};
+use crate::failure::{Classify as _, Diagnostic, ExitCode};
 use crate::http::AllowedHosts;
 use crate::http::SpecifiedBy;
 use crate::ops::blocking::on_blocking_pool;
-use crate::ops::mirror::decision::take_postponed;
+use crate::ops::module_mirror::disk_evidence::{impossible, of_disk};
+use crate::ops::module_mirror::packages::mirror_error;
 use crate::ops::spans::labelled_span;
-use crate::ops::{
-    Action, Effect, ModuleInstallError, ModuleOrigins, ModuleOutcome, OpError, Reporter,
-};
+use crate::ops::{Action, Effect, ModuleOrigins, ModuleOutcome, Reporter};
 use crate::package::{ModuleFormat, unpack_module};
 use crate::registry::NamedModule;
 use crate::source::{
     CheckoutPart, GitSource, ModuleFetchError, Publication, RepositoryChange, Requests,
     ServedRepository,
 };
-use crate::store::{MirrorStore, ModuleInventory, ModuleMirror, PresentCheck, StoreError};
+use crate::store::{MirrorError, MirrorStore, ModuleInventory, ModuleMirror, PresentCheck};
 use crate::version::ModuleVersion;
 
 /// The modules that a mirror already has, by address or place and version.
@@ -68,13 +67,13 @@ pub async fn import_modules(
     reporter: &dyn Reporter,
     request: &MirrorModulesRequest,
     ImportRequest { from, except, allowed_hosts }: ImportRequest<'_>,
-) -> (Vec<ModuleOutcome>, Vec<OpError>) {
+) -> (Vec<ModuleOutcome>, Vec<Diagnostic>) {
     let packages = Packages::new(origins, to, reporter, request);
     let (found, mirror, allowed) = (from.clone(), packages.store.clone(), allowed_hosts.clone());
     let found = on_blocking_pool(move || {
         let inventory = ModuleInventory::of(&found)?;
         let denied = denied_in(&found, &inventory, &mirror);
-        Ok::<_, StoreError>((inventory, denied, MirrorHosts::of(&mirror, allowed)?))
+        Ok::<_, MirrorError>((inventory, denied, MirrorHosts::of(&mirror, allowed)?))
     });
     let (inventory, denied, hosts) = match found.await {
         Ok(found) => found,
@@ -88,10 +87,11 @@ pub async fn import_modules(
     }
     let import = Import { packages, hosts, from };
     let (denied, mut failures) = import.denied(denied, &inventory);
-    failures.extend(import.packages.apply_rules(&denied).await);
+    let refused = import.packages.apply_rules(&denied).await;
+    failures.extend_from_slice(&refused.all);
     let outcomes = import.all(&inventory, except).await;
-    if take_postponed(&mut failures) {
-        failures.extend(import.packages.apply_rules(&denied).await);
+    if refused.take_postponed(&mut failures) {
+        failures.extend(import.packages.apply_rules(&denied).await.all);
     }
     (outcomes, failures)
 }
@@ -102,7 +102,7 @@ fn denied_in(
     from: &ModuleMirror,
     inventory: &ModuleInventory,
     to: &ModuleMirror,
-) -> Result<DeniedModules, StoreError> {
+) -> Result<DeniedModules, MirrorError> {
     let denied = |addr: &ModuleAddr| {
         let (mut denied, here) = (from.withheld(addr)?, to.versions(addr)?);
         let there = from.versions(addr)?;
@@ -116,7 +116,7 @@ fn denied_in(
 fn outcome(
     source: String,
     version: Option<String>,
-    done: Result<Action, ModuleMirrorError>,
+    done: Result<Action, Diagnostic>,
 ) -> ModuleOutcome {
     let label = match &version {
         Some(version) => format!("module `{source}` {version}"),
@@ -132,9 +132,7 @@ fn outcome(
     };
     match done {
         Ok(action) => new(action),
-        Err(source) => {
-            new(Action::Failed).failed(OpError::ModuleMirror { label, source: Box::new(source) })
-        }
+        Err(source) => new(Action::Failed).failed(mirror_error(label, source)),
     }
 }
 
@@ -149,15 +147,14 @@ impl Import<'_> {
     /// host for which it has only denials, too.
     fn denied(
         &self,
-        found: Result<DeniedModules, StoreError>,
+        found: Result<DeniedModules, MirrorError>,
         inventory: &ModuleInventory,
-    ) -> (DeniedModules, Vec<OpError>) {
+    ) -> (DeniedModules, Vec<Diagnostic>) {
         let mut denied = match found {
             Ok(denied) => denied,
             Err(error) => {
-                let label = "the modules on the disk".to_owned();
-                let source = Box::new(ModuleMirrorError::of_disk(error));
-                return (DeniedModules::new(), vec![OpError::ModuleMirror { label, source }]);
+                let error = mirror_error("the modules on the disk", of_disk(error));
+                return (DeniedModules::new(), vec![error]);
             }
         };
         self.note_denied(inventory, &mut denied);
@@ -165,7 +162,7 @@ impl Import<'_> {
         denied.retain(|addr, _| {
             let refused = self.hosts.expect_registry(addr).err();
             let label = format!("module `{addr}`");
-            let failure = |it| OpError::ModuleMirror { label, source: Box::new(it) };
+            let failure = |it| mirror_error(label, it);
             let is_kept = refused.is_none();
             failures.extend(refused.map(failure));
             is_kept
@@ -217,10 +214,10 @@ impl Import<'_> {
         addr: &ModuleAddr,
         version: &ModuleVersion,
         dir: &Path,
-    ) -> Result<Action, ModuleMirrorError> {
+    ) -> Result<Action, Diagnostic> {
         let store = &self.packages.store;
         let rules = &self.packages.origins.policy.rules;
-        rules.check_module(addr, version).map_err(ModuleInstallError::from)?;
+        rules.check_module(addr, version)?;
         self.packages.check_denial(addr, version).await?;
         let at = store.module_archive(addr, version);
         let mut evidence = self.evidence_in(dir).await?;
@@ -271,15 +268,21 @@ impl Import<'_> {
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<(), ModuleMirrorError> {
+    ) -> Result<(), Diagnostic> {
         let (addr, version) = (addr.clone(), version.clone());
         let same = move |store: &ModuleMirror| {
             let mut known = store.versions(&addr)?;
             known.extend(store.withheld(&addr)?.into_keys());
-            Ok::<_, StoreError>(known.into_iter().find(|it| it.is_twin_of(&version)))
+            Ok::<_, MirrorError>(known.into_iter().find(|it| it.is_twin_of(&version)))
         };
         match self.packages.in_store(same).await? {
-            Some(known) => Err(ModuleMirrorError::SameVersion { known: known.to_string() }),
+            Some(known) => {
+                let message = format!(
+                    "for clients it is the same version as {known}, which this mirror has or denies"
+                );
+                let hint = "if the publisher has released both, mirror it from the registry";
+                Err(ExitCode::Verification.error(message).hint(hint))
+            }
             None => Ok(()),
         }
     }
@@ -297,11 +300,7 @@ impl Import<'_> {
     }
 
     /// Copies an archive, or the note about a redirection.
-    async fn archive(
-        &self,
-        place: &PackagePlace,
-        from: &Path,
-    ) -> Result<Action, ModuleMirrorError> {
+    async fn archive(&self, place: &PackagePlace, from: &Path) -> Result<Action, Diagnostic> {
         let store = &self.packages.store;
         let at = store.archive(place);
         let evidence = self.evidence_of(from).await?;
@@ -311,7 +310,7 @@ impl Import<'_> {
             let is_redirection = known.file.is_none() && known.location.is_some();
             let check = |evidence: &ModuleEvidence| check_archive(evidence, place);
             let evidence = agreed(known, evidence.clone(), &store.place(&at), check)?;
-            Ok::<_, ModuleMirrorError>((evidence, is_redirection))
+            Ok::<_, Diagnostic>((evidence, is_redirection))
         };
         let (_, is_redirection) = judged().await?;
         let (wanted, check) = (place.clone(), self.packages.present);
@@ -348,7 +347,7 @@ impl Import<'_> {
         from: &Path,
         to: &Path,
         evidence: &ModuleEvidence,
-    ) -> Result<TempFile, ModuleMirrorError> {
+    ) -> Result<TempFile, Diagnostic> {
         let copied = self.checked_copy(from, to, evidence).await;
         copied.inspect_err(|_| self.packages.store.remove_empty_dirs(to))
     }
@@ -359,7 +358,7 @@ impl Import<'_> {
         from: &Path,
         to: &Path,
         evidence: &ModuleEvidence,
-    ) -> Result<TempFile, ModuleMirrorError> {
+    ) -> Result<TempFile, Diagnostic> {
         let (tree, from) = (Arc::clone(self.from.tree()), from.to_owned());
         let to = self.packages.store.tree().staging(to);
         let (scratch, limits) = (self.packages.fresh_dir().await?, self.packages.limits());
@@ -369,21 +368,17 @@ impl Import<'_> {
             let unpacked = unpack_module(file.path(), format_of(&file)?, &scratch, limits);
             disk::remove_dir_all(&scratch)?;
             unpacked.map_err(ModuleFetchError::from)?;
-            Ok::<_, ModuleMirrorError>((file, KeptFile { sha256, size }))
+            Ok::<_, Diagnostic>((file, KeptFile { sha256, size }))
         })
         .await?;
         if evidence.file.is_some_and(|file| file != got) {
-            return Err(ModuleMirrorError::Impossible { problem: "does not match its archive" });
+            return Err(impossible("does not match its archive"));
         }
         Ok(file)
     }
 
     /// Adds what this mirror lacks of a repository.
-    async fn repository(
-        &self,
-        place: &PackagePlace,
-        from: &Path,
-    ) -> Result<Action, ModuleMirrorError> {
+    async fn repository(&self, place: &PackagePlace, from: &Path) -> Result<Action, Diagnostic> {
         self.hosts.expect_repositories(place)?;
         if self.packages.effect == Effect::Preview {
             let is_there = self.packages.has_repository(place).await;
@@ -425,7 +420,11 @@ impl Import<'_> {
         on_blocking_pool(move || disk::remove_dir_all(&copy)).await?;
         if self.packages.present == PresentCheck::Bytes && !refused.is_empty() {
             let place = self.packages.store.place(&self.packages.store.repository(place));
-            return Err(ModuleMirrorError::OtherRefs { names: refused, place });
+            let message = format!("the disk and this mirror differ in `{}`", refused.join("`, `"));
+            return Err(ExitCode::Verification.error(message).hint(format!(
+"find out which is right; to take what the disk has, delete `{}` first, and add `--allow-host` if it is the only repository of its host",
+place.display()
+)));
         }
         for name in refused {
             tracing::warn!(
@@ -447,7 +446,7 @@ impl Import<'_> {
         &self,
         place: &PackagePlace,
         evidence: &ModuleEvidence,
-    ) -> Result<bool, ModuleMirrorError> {
+    ) -> Result<bool, Diagnostic> {
         let (Some(url), Some(asked)) = (evidence.sources.first(), evidence.asked) else {
             return Ok(false);
         };
@@ -468,15 +467,15 @@ impl Import<'_> {
     }
 
     /// The disk's evidence in the directory of a module's version or of a repository.
-    async fn evidence_in(&self, dir: &Path) -> Result<ModuleEvidence, ModuleMirrorError> {
+    async fn evidence_in(&self, dir: &Path) -> Result<ModuleEvidence, Diagnostic> {
         let (from, dir) = (self.from.clone(), dir.to_owned());
-        on_blocking_pool(move || from.evidence_in(&dir)).await.map_err(ModuleMirrorError::of_disk)
+        on_blocking_pool(move || from.evidence_in(&dir)).await.map_err(of_disk)
     }
 
     /// The disk's evidence of an archive or a redirection.
-    async fn evidence_of(&self, file: &Path) -> Result<ModuleEvidence, ModuleMirrorError> {
+    async fn evidence_of(&self, file: &Path) -> Result<ModuleEvidence, Diagnostic> {
         let (from, file) = (self.from.clone(), file.to_owned());
-        on_blocking_pool(move || from.evidence_of(&file)).await.map_err(ModuleMirrorError::of_disk)
+        on_blocking_pool(move || from.evidence_of(&file)).await.map_err(of_disk)
     }
 }
 
@@ -492,7 +491,7 @@ fn damaged(error: ModuleFetchError) -> ModuleFetchError {
 }
 
 /// The format of an archive, from its own copy: on the disk, it can be a pipe.
-fn format_of(archive: &TempFile) -> Result<ModuleFormat, ModuleMirrorError> {
+fn format_of(archive: &TempFile) -> Result<ModuleFormat, Diagnostic> {
     let (path, mut start) = (archive.path(), Vec::new());
     let file = File::open(path).map_err(DiskError::on("open", path))?;
     file.take(8).read_to_end(&mut start).map_err(DiskError::on("read", path))?;

@@ -9,16 +9,17 @@ use super::expected::Expected;
 use super::mirror_tree::{MirrorTree, Start};
 use super::packages::{Obtained, Packages};
 use super::rules::DeniedModules;
-use super::{Dependencies, MirrorModulesRequest, MirroredModules, ModuleMirrorError, ModuleWish};
+use super::{Dependencies, MirrorModulesRequest, MirroredModules, ModuleWish};
 use crate::address::{ModuleAddr, ModuleSource};
 use crate::document::LockedModule;
+use crate::failure::Diagnostic;
 use crate::ops::blocking::on_blocking_pool;
+use crate::ops::module_mirror::packages::mirror_error;
 use crate::ops::modules::follow::{Follower, Resolved, Wanted, follow};
 use crate::ops::modules::origins::ModulePackage;
 use crate::ops::modules::releases::OfflineVersions;
-use crate::ops::{
-    Action, ModuleInstallError, ModuleOrigins, ModuleOutcome, OpError, Reporter, WishOptions,
-};
+use crate::ops::modules::versions::module_versions_error;
+use crate::ops::{Action, ModuleInstallError, ModuleOrigins, ModuleOutcome, Reporter, WishOptions};
 use crate::source::{ModuleFetchError, Subdir};
 use crate::store::MirrorStore;
 use crate::version::{Latest, ModuleConstraints, ModuleVersion};
@@ -49,13 +50,13 @@ pub(super) async fn mirror_with(
         widened: BTreeSet::new(),
     };
     let denied = DeniedModules::new();
-    let mut failures = run.packages.apply_rules(&denied).await;
+    let mut failures = run.packages.apply_rules(&denied).await.all;
     run.start().await;
     let mirror = run.packages.store.clone();
     follow(&mut run, origins, OfflineVersions::Mirror(&mirror), request.jobs).await;
     if !origins.policy.rules.rulings.is_empty() {
         // The run may have met more denied versions, and there may be others for clients to see.
-        failures = run.packages.apply_rules(&denied).await;
+        failures = run.packages.apply_rules(&denied).await.all;
     }
     run.failures.extend(failures);
     for tree in &mut run.trees {
@@ -91,7 +92,7 @@ struct Run<'r> {
     packages: Packages<'r>,
     request: &'r MirrorModulesRequest,
     trees: Vec<MirrorTree>,
-    failures: Vec<OpError>,
+    failures: Vec<Diagnostic>,
     /// By name.
     done: Mutex<BTreeMap<String, PackageState>>,
     outcomes: Vec<ModuleOutcome>,
@@ -111,10 +112,7 @@ impl Run<'_> {
             let constraints = module.constraints.clone().unwrap_or_default();
             match self.versions(&module.addr, &constraints, *options).await {
                 Ok(versions) => self.add_versions(&module.addr, versions),
-                Err(source) => self.failures.push(OpError::ModuleVersions {
-                    addr: Box::new(module.addr.clone()),
-                    source: Box::new(source),
-                }),
+                Err(source) => self.failures.push(module_versions_error(&module.addr, source)),
             }
         }
     }
@@ -177,7 +175,7 @@ impl Run<'_> {
     async fn add(
         &self,
         calls: Vec<Resolved>,
-    ) -> Vec<(Wanted, Result<Mirrored, ModuleMirrorError>)> {
+    ) -> Vec<(Wanted, Result<Mirrored, ModuleInstallError>)> {
         let (state, mut outcome, mut failure) = match self.obtain_one(&calls).await {
             Ok(obtained) => {
                 let outcome = self.outcome(&calls[0], obtained.action);
@@ -206,13 +204,13 @@ impl Run<'_> {
 
     /// The number of the call to report an error with: the one whose lock entry rejects the
     /// package, or else the first.
-    fn blamed(&self, calls: &[Resolved], error: &ModuleMirrorError) -> usize {
+    fn blamed(&self, calls: &[Resolved], error: &ModuleInstallError) -> usize {
         let refused = error.mismatch().map(|mismatch| &mismatch.locked);
         let is_refused = |it: &Resolved| refused.is_some() && self.locked(&it.wanted) == refused;
         calls.iter().position(is_refused).unwrap_or_default()
     }
 
-    async fn obtain_one(&self, calls: &[Resolved]) -> Result<Obtained, ModuleMirrorError> {
+    async fn obtain_one(&self, calls: &[Resolved]) -> Result<Obtained, ModuleInstallError> {
         let label = self.label(&calls[0].wanted);
         let locked = calls.iter().filter_map(|it| self.locked(&it.wanted));
         let expected = Expected::of(locked.cloned());
@@ -271,8 +269,8 @@ impl Run<'_> {
         self.trees[*tree].label(call, version.as_ref(), &place)
     }
 
-    fn fail(&mut self, wanted: &Wanted, source: ModuleMirrorError) {
-        let error = OpError::ModuleMirror { label: self.label(wanted), source: Box::new(source) };
+    fn fail(&mut self, wanted: &Wanted, source: ModuleInstallError) {
+        let error = mirror_error(self.label(wanted), source);
         let Wanted { tree, call, version, .. } = wanted;
         let tree = &mut self.trees[*tree];
         tree.give_up(call);
@@ -284,7 +282,7 @@ impl Run<'_> {
 
 impl Follower for Run<'_> {
     type Module = Mirrored;
-    type Error = ModuleMirrorError;
+    type Error = ModuleInstallError;
 
     async fn advance(&mut self) -> Option<Vec<Wanted>> {
         let mut wanted = Vec::new();
@@ -302,7 +300,7 @@ impl Follower for Run<'_> {
     async fn obtain(
         &self,
         calls: Vec<Resolved>,
-    ) -> Vec<(Wanted, Result<Mirrored, ModuleMirrorError>)> {
+    ) -> Vec<(Wanted, Result<Mirrored, ModuleInstallError>)> {
         let known = calls.first().and_then(|it| self.states().get(&it.package.name()).cloned());
         let Some(package) = known else {
             return self.add(calls).await;
@@ -323,12 +321,12 @@ impl Follower for Run<'_> {
         results
     }
 
-    async fn enter(&mut self, wanted: Wanted, result: Result<Mirrored, ModuleMirrorError>) {
+    async fn enter(&mut self, wanted: Wanted, result: Result<Mirrored, ModuleInstallError>) {
         self.widen(&wanted).await;
         let placed = match result {
             Ok(Mirrored { package, subdir, outcome }) => {
                 self.outcomes.extend(outcome);
-                self.place(&wanted, package, &subdir).await.map_err(ModuleMirrorError::from)
+                self.place(&wanted, package, &subdir).await.map_err(ModuleInstallError::from)
             }
             Err(error) => Err(error),
         };

@@ -6,13 +6,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::ModuleMirrorError;
 use super::far_side::{note_registry, target_of};
 use crate::address::{ModuleAddr, PackagePlace};
 use crate::disk::RootedPath;
 use crate::document::ServicePath;
+use crate::failure::{Diagnostic, ExitCode};
 use crate::http::AllowedHosts;
-use crate::store::{MirrorInventory, ModuleInventory, ModuleMirror, StoreError};
+use crate::ops::module_mirror::disk_evidence::impossible;
+use crate::store::{MirrorError, MirrorInventory, ModuleInventory, ModuleMirror};
 
 /// What a mirror replaces for its clients.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,7 +33,7 @@ pub(super) struct MirrorHosts {
 
 impl MirrorHosts {
     /// The hosts in `mirror`, and those that the user allows. Blocks.
-    pub(super) fn of(mirror: &ModuleMirror, allowed: AllowedHosts) -> Result<Self, StoreError> {
+    pub(super) fn of(mirror: &ModuleMirror, allowed: AllowedHosts) -> Result<Self, MirrorError> {
         let inventory = ModuleInventory::of(mirror)?;
         let mut registries = BTreeMap::new();
         for (addr, _, dir) in &inventory.modules {
@@ -44,7 +45,7 @@ impl MirrorHosts {
         let tree = &**mirror.tree();
         let has_providers = || {
             let is_there = tree.directory().map_or(Ok(true), RootedPath::is_there)?;
-            Ok::<_, StoreError>(is_there && !MirrorInventory::of(tree)?.providers.is_empty())
+            Ok::<_, MirrorError>(is_there && !MirrorInventory::of(tree)?.providers.is_empty())
         };
         let is_new = inventory.is_empty() && registries.is_empty() && !has_providers()?;
         let of_registries = registries.keys().map(|host| (ServerKind::Registry, host.clone()));
@@ -58,25 +59,22 @@ impl MirrorHosts {
         Ok(Self { known: (!is_new).then(|| known.collect()), registries, allowed })
     }
 
-    pub(super) fn expect_registry(&self, addr: &ModuleAddr) -> Result<(), ModuleMirrorError> {
+    pub(super) fn expect_registry(&self, addr: &ModuleAddr) -> Result<(), Diagnostic> {
         self.expect(ServerKind::Registry, addr.hostname().for_comparison())
     }
 
-    pub(super) fn expect_repositories(
-        &self,
-        place: &PackagePlace,
-    ) -> Result<(), ModuleMirrorError> {
+    pub(super) fn expect_repositories(&self, place: &PackagePlace) -> Result<(), Diagnostic> {
         self.expect(ServerKind::Repositories, host_of(place))
     }
 
-    pub(super) fn expect_archives(&self, place: &PackagePlace) -> Result<(), ModuleMirrorError> {
+    pub(super) fn expect_archives(&self, place: &PackagePlace) -> Result<(), Diagnostic> {
         self.expect(ServerKind::Archives, host_of(place))
     }
 
     /// Checks the server to which a redirection sends clients.
-    pub(super) fn expect_target(&self, location: &str) -> Result<(), ModuleMirrorError> {
-        let unclear = ModuleMirrorError::Impossible { problem: "redirects to an unclear address" };
-        let (target, _) = target_of(location).ok_or(unclear)?;
+    pub(super) fn expect_target(&self, location: &str) -> Result<(), Diagnostic> {
+        let unclear = || impossible("redirects to an unclear address");
+        let (target, _) = target_of(location).ok_or_else(unclear)?;
         if target.getter() == "git" {
             self.expect_repositories(&PackagePlace::of_repository(target.url())?)
         } else {
@@ -84,12 +82,15 @@ impl MirrorHosts {
         }
     }
 
-    fn expect(&self, kind: ServerKind, host: &str) -> Result<(), ModuleMirrorError> {
+    fn expect(&self, kind: ServerKind, host: &str) -> Result<(), Diagnostic> {
         let is_known = |known: &BTreeSet<_>| known.contains(&(kind, host.to_owned()));
         if self.known.as_ref().is_none_or(is_known) || self.allows(host) {
             return Ok(());
         }
-        Err(ModuleMirrorError::NewHost { host: host.to_owned() })
+        let message = format!("the mirror has no modules of this kind from `{host}` yet");
+        Err(ExitCode::Verification.error(message).hint(format!(
+"clients would ask the mirror instead of this host; if that is what you want, run with `--allow-host {host}`"
+)))
     }
 
     fn allows(&self, host: &str) -> bool {

@@ -7,10 +7,11 @@ use crate::address::{CallKey, ModuleAddr, ModuleSource, RegistryModule, Tool};
 use crate::config::{ModuleWalk, OpenCall, RootModule};
 use crate::disk::{self, Boundary};
 use crate::document::{LockedModule, ModuleLock};
+use crate::failure::Diagnostic;
+use crate::ops::WishOptions;
 use crate::ops::modules::binding::{locked_for, read_module_lock};
 use crate::ops::modules::install::start_walk;
 use crate::ops::roots::requirements::Completeness;
-use crate::ops::{OpError, WishOptions};
 use crate::version::ModuleVersion;
 
 /// The directory in registries' packages with the modules that callers can use directly.
@@ -39,7 +40,7 @@ pub(super) enum Start {
 
 impl MirrorTree {
     /// The tree of a root module, at the locked versions unless an option asks for more.
-    pub(super) fn of_root(root: RootModule, options: WishOptions) -> Result<Self, OpError> {
+    pub(super) fn of_root(root: RootModule, options: WishOptions) -> Result<Self, Diagnostic> {
         let lock = read_module_lock(&root)?.filter(|_| root.is_own);
         Ok(Self {
             lock,

@@ -6,7 +6,6 @@
 //! far side needs, which is where the mirror will be used.
 
 mod disk_evidence;
-mod error;
 mod expected;
 mod far_side;
 mod fix;
@@ -20,7 +19,6 @@ mod request;
 mod rules;
 mod wishes;
 
-pub use error::ModuleMirrorError;
 pub use far_side::write_far_side;
 pub(in crate::ops) use far_side::{FarSideState, check_far_side};
 pub use fix::fix_modules;

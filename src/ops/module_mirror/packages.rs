@@ -2,18 +2,20 @@
 //! already has the module, it is only unpacked for reading.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::Mutex as SyncMutex;
 use tokio::sync::{Mutex, MutexGuard};
 
+use super::MirrorModulesRequest;
 use super::expected::{Expected, FarSideFit};
-use super::{MirrorModulesRequest, ModuleMirrorError};
-use crate::address::{ModuleAddr, PackageDir, PackagePlace, Tool};
+use crate::address::{ModuleAddr, PackageDir, PackagePlace, PackagePlaceError, Tool};
 use crate::config::CallPlace;
 use crate::disk::{self, DiskError, FileLock, LocalCopy, RootedPath, TempFile};
 use crate::document::{KeptFile, ModuleEvidence, PackageIdentity};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::lock::{lock_file, lock_mirror};
 use crate::ops::modules::packages::PackageOrigin;
@@ -24,7 +26,8 @@ use crate::package::{
 };
 use crate::source::{GotModule, ModuleFetchError, ServedRepository, Subdir, find_subdir};
 use crate::store::{
-    MirrorLock, MirrorStore, ModuleMirror, PresentCheck, StoreError, flat_directory, flat_location,
+    MirrorError, MirrorLock, MirrorStore, ModuleMirror, PresentCheck, flat_directory,
+    flat_location, unservable_location,
 };
 use crate::version::ModuleVersion;
 
@@ -131,7 +134,7 @@ impl<'p> Packages<'p> {
 
     /// Waits for exclusive access to the mirror's documents: first among the tasks of this process,
     /// then among processes.
-    pub(super) async fn lock(&self) -> Result<(MutexGuard<'_, ()>, MirrorLock), StoreError> {
+    pub(super) async fn lock(&self) -> Result<(MutexGuard<'_, ()>, MirrorLock), MirrorError> {
         let turn = self.turn.lock().await;
         let lock = lock_mirror(self.documents, self.reporter).await?;
         Ok((turn, lock))
@@ -147,7 +150,7 @@ impl<'p> Packages<'p> {
     /// between processes. Must not be held during requests, which others would have to wait for.
     pub(super) async fn lock_repositories(
         &self,
-    ) -> Result<(MutexGuard<'_, ()>, Option<FileLock>), StoreError> {
+    ) -> Result<(MutexGuard<'_, ()>, Option<FileLock>), MirrorError> {
         // Only this lock shows other processes that a run is changing the mirror.
         drop(self.lock().await?);
         let turn = self.repositories.lock().await;
@@ -179,13 +182,13 @@ impl<'p> Packages<'p> {
     }
 
     /// The evidence in the directory of a module's version or of a repository.
-    pub(super) async fn evidence_in(&self, dir: &Path) -> Result<ModuleEvidence, StoreError> {
+    pub(super) async fn evidence_in(&self, dir: &Path) -> Result<ModuleEvidence, MirrorError> {
         let dir = dir.to_owned();
         self.in_store(move |store| store.evidence_in(&dir)).await
     }
 
     /// The evidence of an archive or a redirection.
-    pub(super) async fn evidence_of(&self, file: &Path) -> Result<ModuleEvidence, StoreError> {
+    pub(super) async fn evidence_of(&self, file: &Path) -> Result<ModuleEvidence, MirrorError> {
         let file = file.to_owned();
         self.in_store(move |store| store.evidence_of(&file)).await
     }
@@ -214,7 +217,7 @@ impl<'p> Packages<'p> {
         addr: &ModuleAddr,
         version: &ModuleVersion,
         expected: &Expected,
-    ) -> Result<Obtained, ModuleMirrorError> {
+    ) -> Result<Obtained, ModuleInstallError> {
         self.check_denial(addr, version).await?;
         if self.asks_again() {
             let anything = Expected::default();
@@ -226,7 +229,7 @@ impl<'p> Packages<'p> {
         let present = move |store: &ModuleMirror| {
             let evidence = store.present_module(&wanted.0, &wanted.1, check)?;
             let is_offered = evidence.as_ref().map(|it| store.is_offered(&wanted.0, &wanted.1, it));
-            Ok::<_, StoreError>((evidence, is_offered.transpose()? == Some(true)))
+            Ok::<_, MirrorError>((evidence, is_offered.transpose()? == Some(true)))
         };
         match self.in_store(present).await? {
             (Some(before), is_offered) if self.asks_again() => {
@@ -263,15 +266,24 @@ impl<'p> Packages<'p> {
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-        is_confirmed: impl AsyncFn(&ModuleVersion) -> Result<bool, ModuleMirrorError>,
-    ) -> Result<(), ModuleMirrorError> {
+        is_confirmed: impl AsyncFn(&ModuleVersion) -> Result<bool, ModuleInstallError>,
+    ) -> Result<(), ModuleInstallError> {
         let wanted = (addr.clone(), version.clone());
         for twin in self.in_store(move |store| store.twins(&wanted.0, &wanted.1)).await? {
             let confirmed = is_confirmed(&twin).await;
             if !matches!(confirmed, Ok(true)) {
                 let place = self.store.place(&self.store.version_dir(addr, &twin));
-                let (twin, source) = (twin.to_string(), confirmed.err().map(Box::new));
-                return Err(ModuleMirrorError::Twin { twin, place, source });
+                let mut error = ExitCode::Verification.error(format!(
+                    "clients can get version {twin} in its place, which its source does not confirm"
+                ));
+                if let Err(cause) = confirmed {
+                    error = error.caused_by(&cause);
+                }
+                let hint = format!(
+                    "if the publisher has not released it, delete `{}` and the file `versions` beside it",
+                    place.display()
+                );
+                return Err(error.hint(hint).into());
             }
         }
         Ok(())
@@ -282,7 +294,7 @@ impl<'p> Packages<'p> {
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), MirrorError> {
         let (_turn, lock) = self.lock().await?;
         let (addr, version) = (addr.clone(), version.clone());
         self.in_store(move |store| {
@@ -297,7 +309,7 @@ impl<'p> Packages<'p> {
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<(), ModuleMirrorError> {
+    ) -> Result<(), ModuleInstallError> {
         let (wanted, check) = ((addr.clone(), version.clone()), self.present);
         let present = move |store: &ModuleMirror| store.present_module(&wanted.0, &wanted.1, check);
         if self.in_store(present).await?.is_some() {
@@ -315,7 +327,7 @@ impl<'p> Packages<'p> {
         obtained: &Obtained,
         expected: &Expected,
         label: &str,
-    ) -> Result<(), ModuleMirrorError> {
+    ) -> Result<(), ModuleInstallError> {
         if obtained.origin.is_some() {
             expected.check_directory(&obtained.prefix)?;
         }
@@ -345,7 +357,7 @@ impl<'p> Packages<'p> {
         addr: &ModuleAddr,
         version: &ModuleVersion,
         evidence: ModuleEvidence,
-    ) -> Result<Obtained, ModuleMirrorError> {
+    ) -> Result<Obtained, ModuleInstallError> {
         let archive = self.fetch_file(self.store.module_archive(addr, version)).await?;
         let (dir, limits) = (self.fresh_dir().await?, self.limits());
         let target = dir.clone();
@@ -354,7 +366,7 @@ impl<'p> Packages<'p> {
         refuse_too_large(&dir).await?;
         Ok(Obtained {
             dir: dir.unchecked().to_owned(),
-            prefix: flat_directory(&evidence).ok_or(StoreError::ModuleLocation)?,
+            prefix: flat_directory(&evidence).ok_or_else(unservable_location)?,
             action: Action::Kept,
             origin: Some(ObtainedOrigin::Packed(Box::new(evidence))),
         })
@@ -365,7 +377,7 @@ impl<'p> Packages<'p> {
         addr: &ModuleAddr,
         version: &ModuleVersion,
         expected: &Expected,
-    ) -> Result<Obtained, ModuleMirrorError> {
+    ) -> Result<Obtained, ModuleInstallError> {
         let (origin, inner) = self.origins.locate(addr, version).await?;
         expected.check_directory(&inner)?;
         let (dir, identity, mut evidence) = self.fetch(&origin).await?;
@@ -408,7 +420,7 @@ impl<'p> Packages<'p> {
     async fn fetch(
         &self,
         origin: &PackageOrigin,
-    ) -> Result<(PathBuf, PackageIdentity, ModuleEvidence), ModuleMirrorError> {
+    ) -> Result<(PathBuf, PackageIdentity, ModuleEvidence), ModuleInstallError> {
         let dir = self.fresh_dir().await?;
         let GotModule::Files(identity) = self.origins.fetch(origin, &dir).await? else {
             return Err(ModuleFetchError::DiskOfOthers.into());
@@ -438,7 +450,7 @@ fn tell(removed: Result<(), DiskError>) {
 async fn flat_part(
     dir: PathBuf,
     inner: PackageDir,
-) -> Result<(PathBuf, PackageDir), ModuleMirrorError> {
+) -> Result<(PathBuf, PackageDir), ModuleInstallError> {
     on_blocking_pool(move || {
         if inner.is_pattern() && !inner.under(&dir).is_dir() {
             return Ok((find_subdir(&dir, &inner)?.under(&dir), PackageDir::whole()));
@@ -454,9 +466,9 @@ fn pack(
     module: &Path,
     place: &RootedPath,
     limits: ModuleLimits,
-) -> Result<(TempFile, KeptFile, Vec<String>), ModuleMirrorError> {
+) -> Result<(TempFile, KeptFile, Vec<String>), ModuleInstallError> {
     let archive = TempFile::create_beside(place)?;
-    let left_out = pack_module(module, archive.file(), limits)?;
+    let left_out = pack_module(module, archive.file(), limits).map_err(Diagnostic::from)?;
     let file = kept_file(archive.path())?;
     Ok((archive, file, left_out))
 }
@@ -467,31 +479,69 @@ pub(super) fn expect_same(
     known: &ModuleEvidence,
     got: KeptFile,
     place: &Path,
-) -> Result<(), ModuleMirrorError> {
+) -> Result<(), Diagnostic> {
     match known.file {
-        Some(expected) if expected.sha256 != got.sha256 => Err(ModuleMirrorError::Replaced {
-            got: got.sha256,
-            expected: expected.sha256,
-            place: place.to_owned(),
-        }),
+        Some(expected) if expected.sha256 != got.sha256 => {
+            let (got, expected) = (got.sha256, expected.sha256);
+            let error = ExitCode::Verification.error(format!("its package has changed: its SHA-256 is `{got}`, but the mirror's evidence has `{expected}`"));
+            Err(error.hint(replaced_hint(place)))
+        }
         Some(_) | None => Ok(()),
     }
 }
 
 /// The size and digest of a file, for its evidence.
-pub(super) fn kept_file(path: &Path) -> Result<KeptFile, StoreError> {
+pub(super) fn kept_file(path: &Path) -> Result<KeptFile, MirrorError> {
     let size = path.metadata().map_err(DiskError::on("read", path))?.len();
     let sha256 = disk::sha256(path)?;
     Ok(KeptFile { sha256, size })
 }
 
-fn unusable(error: ModuleArchiveError) -> ModuleMirrorError {
+fn unusable(error: ModuleArchiveError) -> ModuleInstallError {
     ModuleFetchError::from(error).into()
 }
 
 /// Fails if the files of a package in the temporary directory exceed the limits.
-pub(super) async fn refuse_too_large(dir: &RootedPath) -> Result<(), ModuleMirrorError> {
+pub(super) async fn refuse_too_large(dir: &RootedPath) -> Result<(), ModuleInstallError> {
     let dir = dir.clone();
     let checked = on_blocking_pool(move || check_size(dir.unchecked())).await;
-    Ok(checked.map_err(ModuleInstallError::from)?)
+    Ok(checked?)
+}
+
+/// The hint for a package that differs from the evidence of the directory or file `path`.
+pub(super) fn replaced_hint(path: &Path) -> String {
+    format!(
+        "ask the publisher why; to accept the new package, delete `{}` and its evidence first",
+        path.display()
+    )
+}
+
+/// The error for two addresses that need the same path in the mirror.
+pub(super) fn taken(place: &PackagePlace, asked: &str, kept: &str) -> Diagnostic {
+    let message = format!(
+        "`{asked}` and `{kept}` need the same place in the mirror (`{place}`), which keeps the latter"
+    );
+    let hint =
+        "a plain web server cannot tell the two apart; mirror one of them into another directory";
+    ExitCode::Local.error(message).hint(hint)
+}
+
+/// The error "cannot mirror `label`". The label is the module, or the module call and its position.
+pub(in crate::ops) fn mirror_error(
+    label: impl Display,
+    cause: impl Into<Diagnostic>,
+) -> Diagnostic {
+    cause.into().context(format!("cannot mirror {label}"))
+}
+
+impl From<MirrorError> for ModuleInstallError {
+    fn from(error: MirrorError) -> Self {
+        Self::Other(error.into())
+    }
+}
+
+impl From<PackagePlaceError> for ModuleInstallError {
+    fn from(error: PackagePlaceError) -> Self {
+        Self::Other(error.into())
+    }
 }

@@ -7,7 +7,6 @@ use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use url::Url;
 
-use super::ModuleMirrorError;
 use super::expected::Expected;
 use super::packages::{
     Obtained, ObtainedOrigin, Packages, expect_same, kept_file, refuse_too_large,
@@ -18,7 +17,8 @@ use crate::document::{ModuleEvidence, PackageIdentity};
 use crate::hash::Sha256Digest;
 use crate::http::SpecifiedBy;
 use crate::ops::blocking::on_blocking_pool;
-use crate::ops::{Action, Effect};
+use crate::ops::module_mirror::packages::taken;
+use crate::ops::{Action, Effect, ModuleInstallError};
 use crate::registry::NamedModule;
 use crate::secret::{masked_url, without_known_secrets};
 use crate::source::{
@@ -48,7 +48,7 @@ impl Packages<'_> {
         expected: &'a Expected,
         label: &'a str,
         hops: usize,
-    ) -> BoxFuture<'a, Result<Obtained, ModuleMirrorError>> {
+    ) -> BoxFuture<'a, Result<Obtained, ModuleInstallError>> {
         async move {
             let source = &module.module;
             if source.is_on_disk() {
@@ -90,7 +90,7 @@ impl Packages<'_> {
         expected: &Expected,
         label: &str,
         hops: usize,
-    ) -> Result<Obtained, ModuleMirrorError> {
+    ) -> Result<Obtained, ModuleInstallError> {
         let subdir = next.module.subdir().parse().map_err(ModuleFetchError::from)?;
         let expected = expected.in_part(&subdir);
         let found = self.remote(next, &expected, label, hops + 1).await?;
@@ -98,7 +98,7 @@ impl Packages<'_> {
     }
 
     /// Where the server of a source redirects, if the source is not an archive.
-    async fn sent_on(&self, module: &NamedModule) -> Result<SentOn, ModuleMirrorError> {
+    async fn sent_on(&self, module: &NamedModule) -> Result<SentOn, ModuleInstallError> {
         let source = &module.module;
         if is_archive(source, self.tool) {
             return Ok(SentOn::Nowhere);
@@ -126,7 +126,7 @@ impl Packages<'_> {
         &self,
         module: &NamedModule,
         next: &NamedModule,
-    ) -> Result<(), ModuleMirrorError> {
+    ) -> Result<(), ModuleInstallError> {
         let place = PackagePlace::of_archive(module.module.url())?;
         let asked = Asked::of(&module.module)?;
         let (_turn, lock) = self.lock().await?;
@@ -146,7 +146,7 @@ impl Packages<'_> {
         &self,
         source: &RemoteModule,
         known: &ModuleEvidence,
-    ) -> Result<Option<NamedModule>, ModuleMirrorError> {
+    ) -> Result<Option<NamedModule>, ModuleInstallError> {
         let location = known.location.as_ref().filter(|it| !it.contains("***"));
         let Some(location) = location.filter(|_| self.present == PresentCheck::Size) else {
             return Ok(None);
@@ -164,7 +164,7 @@ impl Packages<'_> {
     }
 
     /// Whether the mirror has the package of a source, or another redirection.
-    async fn has_package(&self, source: &RemoteModule) -> Result<bool, ModuleMirrorError> {
+    async fn has_package(&self, source: &RemoteModule) -> Result<bool, ModuleInstallError> {
         if source.getter() == "git" {
             let named = NamedModule { module: source.clone(), by: SpecifiedBy::Others };
             let place = PackagePlace::of_repository(&GitSource::of(&named)?.url_with_user())?;
@@ -178,7 +178,7 @@ impl Packages<'_> {
         &self,
         module: &NamedModule,
         expected: &Expected,
-    ) -> Result<Obtained, ModuleMirrorError> {
+    ) -> Result<Obtained, ModuleInstallError> {
         let source = &module.module;
         let place = PackagePlace::of_archive(source.url())?;
         let asked = Asked::of(source)?;
@@ -220,7 +220,7 @@ impl Packages<'_> {
         asked: Asked,
         dir: &RootedPath,
         expected: &Expected,
-    ) -> Result<PackageIdentity, ModuleMirrorError> {
+    ) -> Result<PackageIdentity, ModuleInstallError> {
         let at = self.store.archive(place);
         let staging = self.store.tree().staging(&at);
         let (file, digest) = self.origins.getter.fetch_archive(module, &staging).await?;
@@ -247,7 +247,7 @@ impl Packages<'_> {
         module: &RemoteModule,
         archive: PathBuf,
         dir: &RootedPath,
-    ) -> Result<(), ModuleMirrorError> {
+    ) -> Result<(), ModuleInstallError> {
         let (getter, module, to) = (self.origins.getter.clone(), module.clone(), dir.to_owned());
         on_blocking_pool(move || getter.unpack(&module, &archive, &to)).await?;
         refuse_too_large(dir).await
@@ -260,7 +260,7 @@ impl Packages<'_> {
         module: &NamedModule,
         expected: &Expected,
         label: &str,
-    ) -> Result<Obtained, ModuleMirrorError> {
+    ) -> Result<Obtained, ModuleInstallError> {
         let source = GitSource::of(module)?;
         let dir = self.fresh_dir().await?;
         let mut checkout = Checkout::new(source, &dir, self.limits());
@@ -298,7 +298,7 @@ impl Packages<'_> {
         part: &CheckoutPart,
         place: &PackagePlace,
         expected: &Expected,
-    ) -> Result<RepositoryUpdate, ModuleMirrorError> {
+    ) -> Result<RepositoryUpdate, ModuleInstallError> {
         let bare = self.repository_at(place);
         let turn = self.turn_of(place);
         let _turn = turn.lock().await;
@@ -349,7 +349,7 @@ impl Packages<'_> {
         &self,
         update: &RepositoryUpdate,
         bare: &ServedRepository,
-    ) -> Result<Publication, ModuleMirrorError> {
+    ) -> Result<Publication, ModuleInstallError> {
         let _lock = self.lock_repositories().await?;
         Ok(update.publish(bare).await?)
     }
@@ -361,7 +361,7 @@ impl Packages<'_> {
         place: &PackagePlace,
         source: &GitSource,
         label: &str,
-    ) -> Result<(), ModuleMirrorError> {
+    ) -> Result<(), ModuleInstallError> {
         if self.effect == Effect::Preview {
             return Ok(());
         }
@@ -398,7 +398,7 @@ impl Packages<'_> {
         expected: &Expected,
         label: &str,
         reason: &str,
-    ) -> Result<Obtained, ModuleMirrorError> {
+    ) -> Result<Obtained, ModuleInstallError> {
         let dir = self.fresh_dir().await?;
         let got = self.origins.getter.get(module, &dir).await?;
         let identity = got.identity();
@@ -425,7 +425,7 @@ enum SentOn {
 }
 
 /// Reduces a package to the directory that a response named.
-async fn part(found: Obtained, subdir: PackageDir) -> Result<Obtained, ModuleMirrorError> {
+async fn part(found: Obtained, subdir: PackageDir) -> Result<Obtained, ModuleInstallError> {
     if found.action == Action::WouldFetch {
         return Ok(found);
     }
@@ -453,8 +453,8 @@ pub(super) struct Asked {
 }
 
 impl Asked {
-    fn of(module: &RemoteModule) -> Result<Self, ModuleMirrorError> {
-        let bad = || ModuleMirrorError::from(ModuleFetchError::BadUrl);
+    fn of(module: &RemoteModule) -> Result<Self, ModuleInstallError> {
+        let bad = || ModuleInstallError::from(ModuleFetchError::BadUrl);
         let mut url = Url::parse(module.url()).map_err(|_| bad())?;
         let mut pairs = query_pairs(url.query().unwrap_or_default()).ok_or_else(bad)?;
         pairs.retain(|(key, _)| !KEYS_OF_TOOLS.contains(&key.as_str()));
@@ -469,8 +469,8 @@ impl Asked {
     }
 
     /// Like [`Self::of`], for a repository, whose URL may end with `.git` or not.
-    pub(super) fn of_repository(url: &str) -> Result<Self, ModuleMirrorError> {
-        let bad = || ModuleMirrorError::from(ModuleFetchError::BadUrl);
+    pub(super) fn of_repository(url: &str) -> Result<Self, ModuleInstallError> {
+        let bad = || ModuleInstallError::from(ModuleFetchError::BadUrl);
         let mut url = Url::parse(url).map_err(|_| bad())?;
         let path = url.path().trim_end_matches('/');
         let path = path.strip_suffix(".git").unwrap_or(path).to_owned();
@@ -496,16 +496,15 @@ fn expect_asked(
     known: &ModuleEvidence,
     asked: &Asked,
     place: &PackagePlace,
-) -> Result<(), ModuleMirrorError> {
+) -> Result<(), ModuleInstallError> {
     match known.asked {
-        Some(digest) if digest != asked.digest => Err(ModuleMirrorError::Taken {
-            place: place.to_string(),
-            asked: asked.shown.clone(),
-            kept: match &known.sources[..] {
+        Some(digest) if digest != asked.digest => {
+            let kept = match &known.sources[..] {
                 [] => "the same address with another login".to_owned(),
                 sources => sources.join("`, `"),
-            },
-        }),
+            };
+            Err(taken(place, &asked.shown, &kept).into())
+        }
         Some(_) | None => Ok(()),
     }
 }

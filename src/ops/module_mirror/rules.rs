@@ -4,12 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::ModuleMirrorError;
 use super::packages::Packages;
 use crate::address::ModuleAddr;
-use crate::ops::mirror::decision::{Decision, Known, denied_here};
-use crate::ops::{Effect, ModuleInstallError, OpError};
-use crate::store::{MirrorInventory, ModuleInventory, ModuleMirror, StoreError, WithheldModules};
+use crate::failure::Diagnostic;
+use crate::ops::Effect;
+use crate::ops::mirror::decision::{Decision, Known, RuleFailures, all_denied, denied_here};
+use crate::store::{MirrorError, MirrorInventory, ModuleInventory, ModuleMirror, WithheldModules};
 use crate::version::ModuleVersion;
 
 /// What another mirror denies.
@@ -18,31 +18,33 @@ pub(super) type DeniedModules = BTreeMap<ModuleAddr, WithheldModules>;
 impl Packages<'_> {
     /// Hides the versions that the project file or another mirror denies, and brings back those that the
     /// file allows. Completes what an earlier run has only noted.
-    pub(super) async fn apply_rules(&self, elsewhere: &DeniedModules) -> Vec<OpError> {
+    pub(super) async fn apply_rules(&self, elsewhere: &DeniedModules) -> RuleFailures {
+        let mut failures = RuleFailures::default();
         let (concerned, mut left) = match self.concerned(elsewhere).await {
             Ok(concerned) => concerned,
-            Err(error) => return vec![error.into()],
+            Err(error) => {
+                failures.all.push(error.into());
+                return failures;
+            }
         };
-        let mut failures = Vec::new();
         let (mut changes, mut hidden) = (Vec::new(), 0);
         for addr in concerned {
             match self.decide(&addr, elsewhere).await {
                 Ok(decision) => {
                     hidden += decision.newly_hidden();
                     left += decision.left;
-                    failures.extend(decision.spared(&addr, &self.store.root()));
+                    failures.postpone(decision.spared(&addr, &self.store.root()));
                     changes.extend(decision.is_change().then_some(addr));
                 }
-                Err(error) => failures.push(error.into()),
+                Err(error) => failures.all.push(error.into()),
             }
         }
         if hidden > 0 && left == 0 && !self.has_providers().await {
-            let dir = self.store.root();
-            failures.push(OpError::AllDenied { kind: "modules", dir });
+            failures.postpone(Some(all_denied("modules", &self.store.root())));
             return failures;
         }
         for addr in changes {
-            failures.extend(self.change(&addr, elsewhere).await.err().map(OpError::from));
+            failures.all.extend(self.change(&addr, elsewhere).await.err().map(Diagnostic::from));
         }
         failures
     }
@@ -52,12 +54,12 @@ impl Packages<'_> {
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<(), ModuleMirrorError> {
+    ) -> Result<(), Diagnostic> {
         let asked = (addr.clone(), version.clone());
         let denial = self.in_store(move |store| store.denial(&asked.0, &asked.1)).await?;
         let denial = denial.filter(|_| self.effect == Effect::Write);
         match denial.and_then(|reason| denied_here(addr, version, reason)) {
-            Some(refused) => Err(ModuleInstallError::from(refused).into()),
+            Some(refused) => Err(refused.into()),
             None => Ok(()),
         }
     }
@@ -66,7 +68,7 @@ impl Packages<'_> {
     async fn concerned(
         &self,
         elsewhere: &DeniedModules,
-    ) -> Result<(BTreeSet<ModuleAddr>, usize), StoreError> {
+    ) -> Result<(BTreeSet<ModuleAddr>, usize), MirrorError> {
         let policy = Arc::clone(&self.origins.policy);
         let (mut concerned, others) = self
             .in_store(move |store| {
@@ -74,7 +76,7 @@ impl Packages<'_> {
                 let is_concerned =
                     |addr: &ModuleAddr| policy.rules.name_module(addr) || store.has_notes(addr);
                 let (concerned, others) = there.into_iter().partition(is_concerned);
-                Ok::<(BTreeSet<_>, BTreeSet<_>), StoreError>((concerned, others))
+                Ok::<(BTreeSet<_>, BTreeSet<_>), MirrorError>((concerned, others))
             })
             .await?;
         concerned.extend(elsewhere.keys().cloned());
@@ -92,7 +94,7 @@ impl Packages<'_> {
         &self,
         addr: &ModuleAddr,
         elsewhere: &DeniedModules,
-    ) -> Result<Decision<ModuleVersion>, StoreError> {
+    ) -> Result<Decision<ModuleVersion>, MirrorError> {
         let (asked, policy) = (addr.clone(), &self.origins.policy);
         let met = policy.denied(addr);
         let elsewhere = elsewhere.get(addr).cloned().unwrap_or_default();
@@ -104,14 +106,18 @@ impl Packages<'_> {
             } else {
                 &versions - &store.complete_versions(&asked)?
             };
-            Ok::<_, StoreError>(Known { versions, withheld, shown, met, elsewhere, unlisted })
+            Ok::<_, MirrorError>(Known { versions, withheld, shown, met, elsewhere, unlisted })
         });
         let ruling = |version: &ModuleVersion| policy.rules.ruling_of_module(addr, version);
         Ok(known.await?.decide(&BTreeSet::new(), ruling))
     }
 
     /// Decides again, now that no other process changes the mirror, and acts on that.
-    async fn change(&self, addr: &ModuleAddr, elsewhere: &DeniedModules) -> Result<(), StoreError> {
+    async fn change(
+        &self,
+        addr: &ModuleAddr,
+        elsewhere: &DeniedModules,
+    ) -> Result<(), MirrorError> {
         if self.effect == Effect::Preview {
             let decision = self.decide(addr, elsewhere).await?;
             self.warn(addr, decision, elsewhere, &BTreeSet::new());

@@ -4,10 +4,11 @@ use super::MirrorModulesRequest;
 use super::mirror::mirror_with;
 use super::mirror_tree::{MirrorTree, Start};
 use super::packages::Packages;
+use crate::failure::Diagnostic;
 use crate::http::SpecifiedBy;
 use crate::ops::mirror::wishes::wishes_of_required;
 use crate::ops::roots::requirements::{Completeness, requirements_of_tree};
-use crate::ops::{ModuleOrigins, ModuleOutcome, OpError, SilentReporter, Warnings, Wish};
+use crate::ops::{ModuleOrigins, ModuleOutcome, SilentReporter, Warnings, Wish};
 use crate::store::MirrorStore;
 
 /// The results for the modules.
@@ -15,7 +16,7 @@ pub struct MirroredModules {
     /// One entry for each package.
     pub outcomes: Vec<ModuleOutcome>,
     /// Root modules that cannot be read, and modules without a matching version.
-    pub failures: Vec<OpError>,
+    pub failures: Vec<Diagnostic>,
     pub(super) trees: Vec<MirrorTree>,
 }
 
@@ -23,7 +24,7 @@ pub struct MirroredModules {
 pub fn wishes_of_modules(
     modules: MirroredModules,
     request: &MirrorModulesRequest,
-) -> (Vec<Wish>, Vec<ModuleOutcome>, Vec<OpError>) {
+) -> (Vec<Wish>, Vec<ModuleOutcome>, Vec<Diagnostic>) {
     let (mut wishes, mut failures) = (Vec::new(), modules.failures);
     for tree in modules.trees {
         match wishes_of_tree(tree, request, &mut failures) {
@@ -53,8 +54,8 @@ pub async fn wishes_in_mirror(
 fn wishes_of_tree(
     mut tree: MirrorTree,
     request: &MirrorModulesRequest,
-    failures: &mut Vec<OpError>,
-) -> Result<Vec<Wish>, OpError> {
+    failures: &mut Vec<Diagnostic>,
+) -> Result<Vec<Wish>, Diagnostic> {
     tree.name_failures();
     match tree.start {
         Start::Root(root) => {
@@ -66,7 +67,7 @@ fn wishes_of_tree(
         Start::Version(module, version) => {
             let required = tree.walk.requirements();
             let wrong = tree.walk.failures.into_iter();
-            failures.extend(wrong.map(|it| OpError::ModuleCall(Box::new(it))));
+            failures.extend(wrong.map(Diagnostic::from));
             let wish = |(addr, constraints)| Wish {
                 addr,
                 constraints,

@@ -7,28 +7,76 @@ use crate::address::{CallKey, ModuleSource, RemoteModule, Tool, query_pairs, spl
 use crate::config::{OpenCall, RootModule};
 use crate::disk::Boundary;
 use crate::document::{LockedModule, MODULE_LOCK_NAME, ModuleLock, PackageIdentity};
-use crate::ops::lock_text::LockText;
-use crate::ops::{LockMode, ModuleInstallError, ModuleLockGap, OpError, Reporter};
+use crate::failure::{Diagnostic, ExitCode, Hint, hint};
+use crate::ops::lock_text::{LockFileError, LockText};
+use crate::ops::{LockMode, ModuleInstallError, Reporter};
 use crate::package::FormatChoice;
 use crate::version::ModuleVersion;
 
+/// Why a module lock does not cover a call.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ModuleLockGap {
+    /// The call has no entry.
+    Absent,
+    /// The entry is for another source, or for a version that the call does not allow.
+    Other(Box<LockedModule>),
+    /// The entry does not identify the package.
+    Incomplete,
+}
+
+impl ModuleLockGap {
+    /// The error under `--locked`.
+    fn error(&self) -> Diagnostic {
+        let problem = match self {
+            Self::Absent => "has no entry for it, and `--locked` requires one".to_owned(),
+            Self::Other(locked) => {
+                let LockedModule { source, version, directory, .. } = &**locked;
+                let version = version.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
+                let directory = if directory.is_whole() {
+                    String::new()
+                } else {
+                    format!(" in the directory `{directory}`")
+                };
+                format!(
+                    "locks it from `{source}`{version}{directory}, which does not match the call"
+                )
+            }
+            Self::Incomplete => {
+                "locks it without the `commit` or `archive` of its package".to_owned()
+            }
+        };
+        ExitCode::Difference.error(format!("`{MODULE_LOCK_NAME}` {problem}")).hint(lock_hint())
+    }
+}
+
+fn lock_hint() -> Hint {
+    hint!("run ", ["lock"], ", then commit the file")
+}
+
+/// The error of `install --locked` and `lock --check`.
+pub(in crate::ops) fn module_lock_differs(changes: &[String]) -> Diagnostic {
+    let changes = changes.join("; ");
+    ExitCode::Difference
+        .error(format!("the module lock `{MODULE_LOCK_NAME}` would change: {changes}"))
+}
+
 /// Reads the module lock of a root module; `None` if there is none. Blocks.
-pub(in crate::ops) fn read_module_lock(root: &RootModule) -> Result<Option<ModuleLock>, OpError> {
+pub(in crate::ops) fn read_module_lock(
+    root: &RootModule,
+) -> Result<Option<ModuleLock>, LockFileError> {
     module_lock_in(&root.dir, Some(&root.repository))
 }
 
 pub(in crate::ops) fn module_lock_in(
     dir: &Path,
     within: Option<&Boundary>,
-) -> Result<Option<ModuleLock>, OpError> {
+) -> Result<Option<ModuleLock>, LockFileError> {
     let path = dir.join(MODULE_LOCK_NAME);
     let Some(file) = LockText::read(&path, within)? else {
         return Ok(None);
     };
     let lock = ModuleLock::parse(&file.text);
-    let lock = lock.map_err(|source| {
-        file.invalid(&path, OpError::ModuleLock { path: path.clone(), source })
-    })?;
+    let lock = lock.map_err(|error| file.invalid("module lock", &path, error))?;
     Ok(Some(lock))
 }
 
@@ -83,7 +131,7 @@ pub(in crate::ops) struct ModuleBinding {
 }
 
 impl ModuleBinding {
-    pub(in crate::ops) fn read(root: &RootModule, mode: LockMode) -> Result<Self, OpError> {
+    pub(in crate::ops) fn read(root: &RootModule, mode: LockMode) -> Result<Self, Diagnostic> {
         Ok(Self {
             lock: read_module_lock(root)?,
             mode,
@@ -122,7 +170,7 @@ impl ModuleBinding {
                 self.unlocked.insert(call.key.clone(), gap.clone());
             }
             match gap.filter(|_| self.mode == LockMode::Locked) {
-                Some(gap) => refused.push((call, ModuleInstallError::NotLocked { gap })),
+                Some(gap) => refused.push((call, ModuleInstallError::Call(gap.error()))),
                 None => allowed.push(call),
             }
         }
@@ -148,7 +196,7 @@ impl ModuleBinding {
     }
 
     /// Under `--locked`, fails if a locked module is no longer called. All calls have to be known.
-    pub(in crate::ops) fn refuse_leftovers(&self) -> Result<(), OpError> {
+    pub(in crate::ops) fn refuse_leftovers(&self) -> Result<(), Diagnostic> {
         if self.mode != LockMode::Locked {
             return Ok(());
         }
@@ -159,7 +207,7 @@ impl ModuleBinding {
         if changes.is_empty() {
             return Ok(());
         }
-        Err(OpError::ModuleLockDiffers { verb: "install", changes })
+        Err(module_lock_differs(&changes).hint(lock_hint()))
     }
 }
 

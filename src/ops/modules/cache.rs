@@ -16,7 +16,7 @@ use crate::package::ChecksumSource;
 use crate::registry::NamedModule;
 use crate::secret::{RedactedUrl, without_known_secrets};
 use crate::source::{GitSource, ModuleFetchError, ModuleGetter};
-use crate::store::{ModuleCache, ModuleKey, PackageCache, StoreError};
+use crate::store::{CacheError, ModuleCache, ModuleKey, PackageCache};
 
 pub(in crate::ops) struct CachedModules {
     cache: Option<ModuleCache>,
@@ -90,7 +90,7 @@ impl CachedModules {
         self.usable(kept.await);
     }
 
-    fn usable<T>(&self, result: Result<T, StoreError>) -> Option<T> {
+    fn usable<T>(&self, result: Result<T, CacheError>) -> Option<T> {
         // All errors of this part of the cache are disk errors.
         usable(result).ok().flatten()
     }
@@ -98,7 +98,7 @@ impl CachedModules {
 
 /// Packages from a read-only cache are still used.
 #[expect(clippy::needless_pass_by_value, reason = "`unwrap_or_else` passes it by value")]
-fn log_it(error: StoreError) {
+fn log_it(error: CacheError) {
     tracing::info!("{error}");
 }
 
@@ -163,7 +163,7 @@ fn place(
     key: ModuleKey,
     wanted: PackageIdentity,
     dest: &RootedPath,
-) -> Result<Option<PackageIdentity>, StoreError> {
+) -> Result<Option<PackageIdentity>, CacheError> {
     disk::create_dir_all(dest)?;
     let placed = cache.place(key, &wanted, dest);
     if !matches!(placed, Ok(true)) {

@@ -12,6 +12,7 @@ use tracing::{Instrument, Span};
 
 use crate::config::OpenCall;
 use crate::document::{LockedModule, PackageIdentity};
+use crate::failure::ExitCode;
 use crate::ops::modules::binding::tells_package;
 use crate::ops::modules::origins::ModulePackage;
 use crate::ops::modules::releases::OfflineVersions;
@@ -132,7 +133,8 @@ pub(in crate::ops) async fn get_each<T>(
     let mut done = vec![(first.wanted, module)];
     let others = stream::iter(calls).map(async |resolved| {
         let module = if lacks_package {
-            Err(ModuleInstallError::SamePackage(key.clone()))
+            let message = format!("its package could not be installed for module `{key}` either");
+            Err(ModuleInstallError::Call(ExitCode::Local.error(message)))
         } else {
             get(&resolved).instrument(module_span(&resolved.wanted.call)).await
         };

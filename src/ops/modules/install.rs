@@ -13,6 +13,7 @@ use tracing::Instrument;
 use crate::address::{CallKey, ModuleSource};
 use crate::config::{ModuleWalk, OpenCall, RootModule};
 use crate::document::{ModuleRecord, ModulesManifest};
+use crate::failure::{Diagnostic, ExitCode, hint};
 use crate::ops::modules::binding::ModuleBinding;
 use crate::ops::modules::follow::{Follower, Resolved, Wanted, follow, get_each};
 use crate::ops::modules::mismatch::check_installed_files;
@@ -20,7 +21,7 @@ use crate::ops::modules::packages::ModulePackages;
 use crate::ops::modules::place::ModulesPlace;
 use crate::ops::spans::module_span;
 use crate::ops::{
-    Action, Fetcher, LockMode, ModuleInstallError, ModuleOrigins, ModuleOutcome, OpError, Reporter,
+    Action, Fetcher, LockMode, ModuleInstallError, ModuleOrigins, ModuleOutcome, Reporter,
 };
 
 /// Installs the modules of all root modules in a run.
@@ -83,13 +84,16 @@ impl<'i> ModuleInstaller<'i> {
         root: &RootModule,
         occupant: Option<&RootModule>,
         lock_mode: LockMode,
-    ) -> Result<InstalledModules, OpError> {
+    ) -> Result<InstalledModules, Diagnostic> {
         let place = ModulesPlace::of(root);
         let mut walk = start_walk(root)?;
         let has_calls = !walk.advance().is_empty();
         if let (true, Some(other)) = (has_calls, occupant) {
-            let dir = root.data_dir.unchecked().to_path_buf();
-            return Err(OpError::SharedModules { dir, other: other.dir.clone() });
+            // Both root modules could have a module of the same name.
+            let (dir, other) = (root.data_dir.display(), other.dir.display());
+            let message = format!("`{dir}` already contains the modules of `{other}`");
+            let hint = "set `TF_DATA_DIR` to a relative path, so that each root module has its own directory";
+            return Err(ExitCode::Local.error(message).hint(hint));
         }
         let _lock = if has_calls { place.lock(self.reporter).await } else { None };
         let old = place.read(root.tool)?;
@@ -239,7 +243,7 @@ impl Site<'_, '_> {
     }
 
     /// Writes the module manifest.
-    async fn finish(mut self, old: &ModulesManifest) -> Result<InstalledModules, OpError> {
+    async fn finish(mut self, old: &ModulesManifest) -> Result<InstalledModules, Diagnostic> {
         self.outcomes.sort_by(|a, b| a.key.cmp(&b.key));
         record_tree(&mut self.manifest, &self.walk);
         self.place.write(old, &self.manifest).await?;
@@ -253,11 +257,13 @@ impl Site<'_, '_> {
 }
 
 /// Starts a walk over the module tree of `root`, with the given values of its variables.
-pub(in crate::ops) fn start_walk(root: &RootModule) -> Result<ModuleWalk, OpError> {
+pub(in crate::ops) fn start_walk(root: &RootModule) -> Result<ModuleWalk, Diagnostic> {
     let walk = ModuleWalk::start(root, &root.inputs())?;
     if walk.modules.values().all(|it| it.source.is_none() && it.scan.declared.files.is_empty()) {
-        let dir = root.dir.clone();
-        return Err(OpError::NoConfiguration { dir });
+        let message = format!("`{}` contains no configuration files", root.dir.display());
+        let hint = hint!("use `--recursive` for all root modules in `--chdir DIR` and below, or name a single one")
+.and(hint!(["install", "ADDRESS", "--dir", "DIR"], " and ", ["mirror", "ADDRESS"], " need none"));
+        return Err(ExitCode::Local.error(message).hint(hint));
     }
     Ok(walk)
 }

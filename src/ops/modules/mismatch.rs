@@ -14,6 +14,7 @@ use tokio::sync::OnceCell;
 
 use crate::address::PackageDir;
 use crate::document::{LockedModule, ModuleHash, ModuleLock, PackageIdentity};
+use crate::failure::{ExitCode, Hint, hint};
 use crate::ops::ModuleInstallError;
 use crate::ops::blocking::on_blocking_pool;
 use crate::package::{DirectoryHashError, ModuleHashes, hash_of_module};
@@ -48,16 +49,24 @@ pub struct ModuleMismatch {
     pub hash: Option<ModuleHash>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{from}` is now in the directory `{got}` of its package, but `{expected}` is locked")]
-pub struct OtherDirectory {
-    /// The source in the module call.
-    pub from: String,
-    pub got: PackageDir,
-    pub expected: PackageDir,
+/// The hint for a package that has changed.
+fn changed_hint() -> Hint {
+    hint!("ask the publisher why it changed").and(hint!(
+        "if the change is legitimate, run ",
+        ["lock", "--upgrade"],
+        " to lock it again"
+    ))
 }
 
 impl ModuleMismatch {
+    pub(super) fn hint(&self) -> Hint {
+        match self.identity {
+            Some(_) => changed_hint(),
+            None => hint!("find out who changed the files")
+                .and(hint!(["verify", "--fix"], " installs the locked files again")),
+        }
+    }
+
     /// Returns how a package differs from its lock entry, if it does.
     pub(in crate::ops) fn find(
         locked: &LockedModule,
@@ -164,13 +173,15 @@ pub(in crate::ops) fn check_received(
 pub(in crate::ops) fn check_directory(
     locked: &LockedModule,
     got: &PackageDir,
-) -> Result<(), Box<OtherDirectory>> {
+) -> Result<(), ModuleInstallError> {
     let LockedModule { source, directory: expected, .. } = locked;
     if got == expected {
         return Ok(());
     }
-    let (from, got, expected) = (source.clone(), got.clone(), expected.clone());
-    Err(Box::new(OtherDirectory { from, got, expected }))
+    let error = ExitCode::Verification.error(format!(
+        "`{source}` is now in the directory `{got}` of its package, but `{expected}` is locked"
+    ));
+    Err(ModuleInstallError::Call(error.hint(changed_hint())))
 }
 
 /// Whether `mirror` may have packed one of the two from the files of the other: the received archive,

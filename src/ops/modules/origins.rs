@@ -10,12 +10,13 @@ use crate::address::{Hostname, ModuleAddr, ModuleSource, PackageDir, RegistryMod
 use crate::config::{Environment, OpenCall};
 use crate::disk::RootedPath;
 use crate::document::RefusedRelease;
+use crate::failure::{ExitCode, hint};
 use crate::http::{Memo, RetryPolicy, SpecifiedBy};
 use crate::ops::ModuleInstallError;
 use crate::ops::modules::follow::{Resolved, Wanted};
 use crate::ops::modules::packages::PackageOrigin;
 use crate::ops::modules::releases::OfflineVersions;
-use crate::ops::packages::selection::{Chosen, choose_latest};
+use crate::ops::packages::selection::{Chosen, choose_latest, without_date};
 use crate::package::ModuleLimits;
 use crate::registry::{ModuleLocation, ModuleRegistryClient, NamedModule};
 use crate::source::{GitProgram, GotModule, ModuleFetchError, ModuleGetter, ReleasePolicy, Subdir};
@@ -186,9 +187,7 @@ impl ModuleOrigins {
         if self.registry.is_none() {
             return Err(ModuleFetchError::Offline.into());
         }
-        let newest = offered.iter().find(|version| !version.is_prerelease()).cloned();
-        let addr = Box::new(addr.clone());
-        Err(ModuleInstallError::NoMatchingVersion { addr, constraints, newest })
+        Err(no_matching_module_version(addr, &constraints, &offered))
     }
 
     /// The versions in the registry, or under `--offline` those in the cache or mirror.
@@ -248,9 +247,9 @@ impl ModuleOrigins {
             Some(registry) => registry.published(addr, version).await,
             None => Ok(None),
         };
-        let released = released.map_err(|source| ModuleInstallError::ReleaseDate {
-            version: Box::new(version.clone()),
-            source: Box::new(source),
+        let released = released.map_err(|error| {
+            let message = format!("cannot find out when version {version} was released");
+            ModuleInstallError::Call(without_date(error).context(message))
         })?;
         Ok(self.policy.refusal((addr, addr.hostname(), version), limit, released))
     }
@@ -296,4 +295,28 @@ pub(in crate::ops) fn named_prerelease(tool: Tool) -> NamedPrerelease {
         Tool::Terraform => NamedPrerelease::Bare,
         Tool::Tofu => NamedPrerelease::WithV,
     }
+}
+
+/// The error for constraints that match none of `offered`, which is sorted from newest to oldest.
+pub(super) fn no_matching_module_version(
+    addr: &ModuleAddr,
+    constraints: &ModuleConstraints,
+    offered: &[ModuleVersion],
+) -> ModuleInstallError {
+    let (message, hint) = match offered.iter().find(|version| !version.is_prerelease()) {
+        None => (
+            format!("the registry has no versions of module `{addr}`"),
+            hint!(
+                "check the address, because some registries list no versions for an unknown module"
+            )
+            .and(hint!("run ", ["versions", addr], " to list prereleases")),
+        ),
+        Some(newest) => (
+            format!(
+                "no version of module `{addr}` matches `{constraints}`; the newest is {newest}"
+            ),
+            hint!("run ", ["versions", addr], " to list the available versions"),
+        ),
+    };
+    ModuleInstallError::Call(ExitCode::NotFound.error(message).hint(hint))
 }

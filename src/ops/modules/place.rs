@@ -6,8 +6,9 @@ use crate::address::{CallKey, ModuleSource, PackageDir, Tool, clean_path};
 use crate::config::{OpenCall, RootModule};
 use crate::disk::{self, Boundary, DiskError, FileLock, RootedPath};
 use crate::document::{MODULES_MANIFEST_NAME, ModuleRecord, ModulesManifest};
+use crate::failure::{Diagnostic, ResultExt};
+use crate::ops::Reporter;
 use crate::ops::blocking::on_blocking_pool;
-use crate::ops::{OpError, Reporter};
 use crate::source::local_directory;
 
 /// The manifest of several thousand modules has a few hundred kilobytes.
@@ -174,16 +175,14 @@ impl ModulesPlace {
     }
 
     /// Reads the module manifest. A missing one is empty.
-    pub(in crate::ops) fn read(&self, tool: Tool) -> Result<ModulesManifest, OpError> {
+    pub(in crate::ops) fn read(&self, tool: Tool) -> Result<ModulesManifest, Diagnostic> {
         let path = self.path();
         if !path.is_there()? {
             return Ok(ModulesManifest::default());
         }
         let bytes = disk::read_capped(path.unchecked(), MANIFEST_CAP)?;
-        ModulesManifest::parse(&bytes, tool).map_err(|source| OpError::ModulesManifest {
-            path: path.unchecked().to_owned(),
-            source,
-        })
+        ModulesManifest::parse(&bytes, tool)
+            .with_context(|| format!("cannot parse the module manifest `{}`", path.display()))
     }
 
     /// Creates an empty manifest if only `TF_DATA_DIR` shows that the directory is for packages. Later runs
@@ -201,7 +200,7 @@ impl ModulesPlace {
         &self,
         before: &ModulesManifest,
         after: &ModulesManifest,
-    ) -> Result<(), OpError> {
+    ) -> Result<(), Diagnostic> {
         let is_bare = before.records.is_empty() && after.records.len() <= 1;
         let (path, text) = (self.path(), after.render());
         if is_bare || (before == after && path.unchecked().is_file()) {

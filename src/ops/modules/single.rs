@@ -7,13 +7,12 @@ use tracing::Instrument;
 use crate::address::{PackageDir, RegistryModule};
 use crate::config::OpenCall;
 use crate::disk::{self, DiskError, RootedPath, TempDir};
+use crate::failure::{Diagnostic, ExitCode, ResultExt};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::modules::follow::Wanted;
 use crate::ops::modules::packages::ModulePackages;
 use crate::ops::spans::labelled_span;
-use crate::ops::{
-    Action, Fetcher, ModuleInstallError, ModuleOrigins, ModuleOutcome, OpError, Summary,
-};
+use crate::ops::{Action, Fetcher, ModuleInstallError, ModuleOrigins, ModuleOutcome, Summary};
 use crate::source::ModuleFetchError;
 use crate::version::{ModuleConstraints, ModuleVersion};
 
@@ -33,12 +32,11 @@ pub async fn install_module(
     origins: &ModuleOrigins,
     fetcher: &Fetcher<'_>,
     request: &InstallModuleRequest,
-) -> Result<Summary, OpError> {
+) -> Result<Summary, Diagnostic> {
     let dir = request.dir.clone();
     let is_free = on_blocking_pool(move || disk::is_free_for_dir(&dir)).await?;
     if !is_free {
-        let dir = request.dir.clone();
-        return Err(OpError::DirectoryInUse { dir });
+        return Err(directory_in_use(request));
     }
     let source = request.module.to_string();
     let installed =
@@ -46,13 +44,9 @@ pub async fn install_module(
     if let Err(ModuleInstallError::Fetch(ModuleFetchError::Disk(error))) = &installed
         && is_about_other_entries(error)
     {
-        let dir = request.dir.clone();
-        return Err(OpError::DirectoryInUse { dir });
+        return Err(directory_in_use(request));
     }
-    let version = installed.map_err(|error| OpError::ModuleAddress {
-        addr: source.clone(),
-        source: Box::new(error),
-    })?;
+    let version = installed.with_context(|| format!("cannot install module `{source}`"))?;
     let dir = request.dir.display();
     let numbered = version.as_ref().map(ToString::to_string).unwrap_or_default();
     fetcher.reporter.note(&format!("installed module `{source}` {numbered} into `{dir}`"));
@@ -114,4 +108,11 @@ fn place(
     let module = RootedPath::new(real(package)?).at(&module);
     disk::detach(package, &module)?;
     Ok(disk::fill_dir(staged, &module, dir)?)
+}
+
+fn directory_in_use(request: &InstallModuleRequest) -> Diagnostic {
+    let message = format!("`{}` exists and is not an empty directory", request.dir.display());
+    ExitCode::Local
+        .error(message)
+        .hint("choose another directory with `--dir DIR`, or empty this one")
 }

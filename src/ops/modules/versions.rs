@@ -2,9 +2,10 @@
 
 use crate::address::{ModuleAddr, Tool};
 use crate::config::ModuleRequest;
-use crate::ops::modules::origins::named_prerelease;
+use crate::failure::Diagnostic;
+use crate::ops::modules::origins::{named_prerelease, no_matching_module_version};
 use crate::ops::modules::releases::OfflineVersions;
-use crate::ops::{ModuleInstallError, ModuleOrigins, OpError};
+use crate::ops::{ModuleInstallError, ModuleOrigins};
 use crate::source::ModuleFetchError;
 use crate::version::{ModuleVersion, Prereleases};
 
@@ -22,12 +23,9 @@ pub async fn list_module_versions(
     origins: &ModuleOrigins,
     request: &ModuleRequest,
     tool: Tool,
-) -> Result<ListedModuleVersions, OpError> {
+) -> Result<ListedModuleVersions, Diagnostic> {
     let listed = list(origins, request, tool).await;
-    listed.map_err(|source| OpError::ModuleVersions {
-        addr: Box::new(request.addr.clone()),
-        source: Box::new(source),
-    })
+    listed.map_err(|source| module_versions_error(&request.addr, source))
 }
 
 async fn list(
@@ -45,12 +43,15 @@ async fn list(
     let versions = wanted.matching(&*offered, prereleases, named_prerelease(tool));
     let versions: Vec<ModuleVersion> = versions.cloned().collect();
     if versions.is_empty() {
-        let newest = offered.iter().find(|version| !version.is_prerelease()).cloned();
-        return Err(ModuleInstallError::NoMatchingVersion {
-            addr: Box::new(request.addr.clone()),
-            constraints: wanted,
-            newest,
-        });
+        return Err(no_matching_module_version(&request.addr, &wanted, &offered));
     }
     Ok(ListedModuleVersions { addr: request.addr.clone(), versions })
+}
+
+/// The error for a module whose versions cannot be listed or chosen.
+pub(in crate::ops) fn module_versions_error(
+    addr: &ModuleAddr,
+    cause: ModuleInstallError,
+) -> Diagnostic {
+    Diagnostic::from(cause).context(format!("cannot find the versions of module `{addr}`"))
 }

@@ -10,11 +10,13 @@ use tracing::Span;
 
 use crate::address::{ModuleAddr, ModuleSource};
 use crate::document::ModuleLock;
+use crate::failure::Diagnostic;
 use crate::ops::modules::releases::OfflineVersions;
+use crate::ops::modules::versions::module_versions_error;
 use crate::ops::outdated::providers::accepted;
 use crate::ops::roots::requirements::CalledModule;
 use crate::ops::spans::labelled_span;
-use crate::ops::{HeldBack, ModuleInstallError, ModuleOrigins, OpError};
+use crate::ops::{HeldBack, ModuleInstallError, ModuleOrigins};
 use crate::source::ModuleFetchError;
 use crate::version::{Latest, ModuleConstraints, ModuleVersion, Prereleases};
 
@@ -158,12 +160,12 @@ impl<'s> ModuleQuestion<'s> {
         labelled_span(&self.addr)
     }
 
-    pub(in crate::ops) async fn ask(self) -> Result<Vec<OutdatedModule>, OpError> {
+    pub(in crate::ops) async fn ask(self) -> Result<Vec<OutdatedModule>, Diagnostic> {
         if self.origins.registry.is_none() {
-            return Err(self.failed(ModuleFetchError::Offline.into()));
+            return Err(module_versions_error(&self.addr, ModuleFetchError::Offline.into()));
         }
         let offered = self.origins.offered(&self.addr, OfflineVersions::Cache(None)).await;
-        let offered = offered.map_err(|source| self.failed(source))?;
+        let offered = offered.map_err(|source| module_versions_error(&self.addr, source))?;
         for current in self.askers.iter().filter_map(Asker::current) {
             if let Err(denied) = self.origins.policy.rules.check_module(&self.addr, current) {
                 tracing::warn!("{denied}");
@@ -172,12 +174,8 @@ impl<'s> ModuleQuestion<'s> {
         let mut rows = Vec::new();
         for asker in &self.askers {
             let row = OutdatedModule::new(asker, &self, &offered).await;
-            rows.push(row.map_err(|source| self.failed(source))?);
+            rows.push(row.map_err(|source| module_versions_error(&self.addr, source))?);
         }
         Ok(rows)
-    }
-
-    fn failed(&self, source: ModuleInstallError) -> OpError {
-        OpError::ModuleVersions { addr: Box::new(self.addr.clone()), source: Box::new(source) }
     }
 }

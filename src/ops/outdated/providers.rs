@@ -12,15 +12,15 @@ use tracing::Instrument;
 
 use crate::address::{ModuleAddr, ProviderAddr, Tool};
 use crate::document::AvailableVersions;
-use crate::failure::{Classify, ExitCode};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::ops::modules::binding::read_module_lock;
 use crate::ops::outdated::modules::{Asker, ModuleQuestion};
-use crate::ops::packages::selection::{Candidates, Chosen};
+use crate::ops::packages::selection::{Candidates, Chosen, versions_error};
 use crate::ops::roots::lock_file::{adopted, read_locks};
 use crate::ops::roots::requirements::requirements_and_calls;
 use crate::ops::spans::provider_span;
 use crate::ops::versions::tell_oddities;
-use crate::ops::{OpError, OutdatedModule, SourcedRoot, Warnings};
+use crate::ops::{OutdatedModule, SourcedRoot, Warnings};
 use crate::source::Source;
 use crate::version::{Latest, Prereleases, Version, VersionConstraints};
 
@@ -34,7 +34,7 @@ pub struct OutdatedReport {
     /// How many called modules are not installed, so that their own requirements are unknown.
     pub not_installed: usize,
     /// Root modules that cannot be read, and providers and modules whose source does not answer.
-    pub failures: Vec<OpError>,
+    pub failures: Vec<Diagnostic>,
 }
 
 /// A required provider, and its versions.
@@ -81,7 +81,7 @@ pub(in crate::ops) fn accepted<V>(chosen: Chosen<V>) -> Option<V> {
 }
 
 impl OutdatedRow {
-    async fn new(required: &Required, candidates: &Candidates<'_>) -> Result<Self, OpError> {
+    async fn new(required: &Required, candidates: &Candidates<'_>) -> Result<Self, Diagnostic> {
         let newest_of = async |constraints: &VersionConstraints, prereleases| {
             candidates.latest(constraints, Latest::ONE, prereleases).await
         };
@@ -130,7 +130,7 @@ impl OutdatedReport {
 
     /// The exit code of the most serious failure.
     pub fn exit_code(&self) -> Option<ExitCode> {
-        ExitCode::gravest(self.failures.iter().map(Classify::exit_code))
+        ExitCode::gravest(self.failures.iter().map(Diagnostic::exit_code))
     }
 }
 
@@ -202,7 +202,7 @@ pub async fn outdated(roots: &[SourcedRoot<'_>], jobs: usize) -> OutdatedReport 
 
 impl<'s> Questions<'s> {
     /// Adds the questions for `root`. Returns the module calls that cannot be followed.
-    fn add(&mut self, root: &SourcedRoot<'s>) -> Result<Vec<OpError>, OpError> {
+    fn add(&mut self, root: &SourcedRoot<'s>) -> Result<Vec<Diagnostic>, Diagnostic> {
         let (all, called) = requirements_and_calls(&root.module)?;
         self.not_installed += all.not_installed.len();
         root.modules.note_hosts_of_others(&all.hosts_of_others);
@@ -226,14 +226,11 @@ impl<'s> Questions<'s> {
     }
 }
 
-async fn ask(question: Question<'_>) -> Result<Vec<OutdatedRow>, OpError> {
+async fn ask(question: Question<'_>) -> Result<Vec<OutdatedRow>, Diagnostic> {
     let addr = &question.addr;
     let answer: Arc<AvailableVersions> = match question.source.available_versions(addr).await {
         Ok(answer) => answer,
-        Err(source) => {
-            let addr = addr.clone();
-            return Err(OpError::Versions { addr, source });
-        }
+        Err(error) => return Err(versions_error(addr, error)),
     };
     tell_oddities(addr, &answer);
     let rules = &question.source.policy().rules;
@@ -255,7 +252,7 @@ async fn ask(question: Question<'_>) -> Result<Vec<OutdatedRow>, OpError> {
 fn required(
     root: &SourcedRoot<'_>,
     requirements: BTreeMap<ProviderAddr, VersionConstraints>,
-) -> Result<RequiredOf, OpError> {
+) -> Result<RequiredOf, Diagnostic> {
     let module = &root.module;
     let locks = read_locks(module)?;
     let locks = adopted(locks, module.tool, Warnings::Show);

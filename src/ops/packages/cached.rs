@@ -8,7 +8,7 @@ use crate::document::PackageId;
 use crate::failure::with_causes;
 use crate::hash::Sha256Digest;
 use crate::ops::Reporter;
-use crate::store::{CacheEntry, PackageCache, StoreError};
+use crate::store::{CacheEntry, CacheError, PackageCache};
 
 /// Locks the entry of `digest`, the archive of package `id`, and waits while another process fills
 /// it. Returns `None` if the cache cannot be used.
@@ -17,7 +17,7 @@ pub(in crate::ops) async fn locked_entry(
     digest: Sha256Digest,
     id: &PackageId,
     reporter: &dyn Reporter,
-) -> Result<Option<Arc<CacheEntry>>, StoreError> {
+) -> Result<Option<Arc<CacheEntry>>, CacheError> {
     let look = || {
         let cache = cache.clone();
         move || cache.try_entry(digest)
@@ -28,10 +28,10 @@ pub(in crate::ops) async fn locked_entry(
 
 /// The result of work in the cache. If the cache's disk fails, this prints a warning and returns
 /// `None`, and the package is obtained without the cache. A read-only cache needs no warning.
-pub(in crate::ops) fn usable<T>(result: Result<T, StoreError>) -> Result<Option<T>, StoreError> {
+pub(in crate::ops) fn usable<T>(result: Result<T, CacheError>) -> Result<Option<T>, CacheError> {
     match result {
         Ok(value) => Ok(Some(value)),
-        Err(StoreError::Disk(error)) if error.is_forbidden() => {
+        Err(CacheError::Disk(error)) if error.is_forbidden() => {
             tracing::info!("going on without the package cache: {}", with_causes(&error));
             Ok(None)
         }

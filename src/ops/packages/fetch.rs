@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use crate::address::ProviderAddr;
 use crate::disk::{DiskError, RootedPath, TempFile, TreeFile, when_free};
 use crate::document::{PackageId, Published, Verdict};
-use crate::failure::with_causes;
+use crate::failure::{ExitCode, with_causes};
 use crate::http::{Client, DownloadRequest, Origin, Progress, Purpose, RetryPolicy, SpecifiedBy};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::packages::ahead::{Ahead, Contents};
@@ -22,7 +22,7 @@ use crate::package::{
     authenticate,
 };
 use crate::source::{PackageLocation, PackageMeta, SourceError};
-use crate::store::{PackageCache, StoreError};
+use crate::store::{CacheError, PackageCache};
 
 /// No provider package comes near this size. A server that sends more is hostile.
 const PACKAGE_CAP: u64 = 8 << 30;
@@ -198,7 +198,9 @@ impl Fetcher<'_> {
             Verdict::Signed { key_id, expired: true }
                 if self.expired_keys == ExpiredKeys::Reject =>
             {
-                Err(PackageFailure::ExpiredKey { key_id: key_id.clone() })
+                let message = format!("the package is signed by key `{key_id}`, which has expired");
+                let hint = "ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`";
+                Err(PackageFailure::ExpiredKey(ExitCode::Verification.error(message).hint(hint)))
             }
             Verdict::Signed { .. } => Ok(()),
             Verdict::Checksum | Verdict::Unauthenticated => match self.signatures {
@@ -243,7 +245,7 @@ impl Fetcher<'_> {
             on_blocking_pool(move || (archive.copied_into(&file, scrutiny), file, entry)).await;
         let copied = match copied {
             Err(error) if error.path == file.path() => return Err(error.into()),
-            copied => usable(copied.map_err(StoreError::from))?,
+            copied => usable(copied.map_err(CacheError::from))?,
         };
         Ok(copied.flatten().map(|archive| {
             tracing::info!("copied {} from the package cache", meta.id);

@@ -3,6 +3,7 @@
 
 pub(super) mod ahead;
 pub(super) mod cached;
+pub(super) mod failure;
 pub(super) mod fetch;
 pub(super) mod obtain;
 pub(super) mod pipeline;

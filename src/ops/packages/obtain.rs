@@ -15,7 +15,7 @@ use crate::ops::packages::prior::Prior;
 use crate::ops::{Fetcher, PackageFailure};
 use crate::package::VerifiedPackage;
 use crate::source::{Owner, PackageLocation, PackageMeta, Source};
-use crate::store::{CacheEntry, PackageCache, StoreError};
+use crate::store::{CacheEntry, CacheError, PackageCache};
 
 #[derive(Clone, Copy)]
 pub(in crate::ops) struct Obtainer<'a> {
@@ -176,7 +176,7 @@ impl Obtainer<'_> {
         slot: &Slot,
     ) -> Result<Obtained, PackageFailure> {
         let reporter = self.fetcher.reporter;
-        let file = new_file(meta, &cache.new_archive()).map_err(StoreError::from);
+        let file = new_file(meta, &cache.new_archive()).map_err(CacheError::from);
         let Some(file) = usable(file)? else {
             return self.fetch_beside(meta, target, slot).await;
         };

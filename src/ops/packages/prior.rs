@@ -1,7 +1,7 @@
 //! What a lock file has for a package, and the check that the package matches it (facts/providers
 //! 3.12).
 
-use crate::failure::ExitCode;
+use crate::failure::{ExitCode, hint};
 use crate::hash::{HashScheme, PackageHash};
 use crate::ops::PackageFailure;
 use crate::package::LockMatch;
@@ -61,7 +61,15 @@ impl<'l> Prior<'l> {
             return Ok(());
         }
         let known = |hash: &&PackageHash| hash.scheme() != HashScheme::Other;
-        let locked = locked.iter().filter(known).cloned().collect();
-        Err(PackageFailure::LockMismatch { got, locked, exit_code })
+        let (got, locked) = (listed(got.iter()), listed(locked.iter().filter(known)));
+        let message = format!("the package's hashes are {got}, but the lock file allows {locked}");
+        let hint = hint!("if the publisher replaced the package, find out why before you delete its entry from the lock file")
+.and(hint!("if only other platforms are locked, add this one with ", ["lock"]));
+        Err(PackageFailure::LockMismatch(exit_code.error(message).hint(hint)))
     }
+}
+
+fn listed<'h>(hashes: impl Iterator<Item = &'h PackageHash>) -> String {
+    let texts: Vec<String> = hashes.map(|hash| format!("`{hash}`")).collect();
+    if texts.is_empty() { "none".to_owned() } else { texts.join(", ") }
 }

@@ -25,7 +25,7 @@ use crate::source::{
     FilesystemMirrorSource, LayoutUse, PackageLocation, PackageMeta, Proof, ShasumsProof, Source,
     SourceError,
 };
-use crate::store::{FlawKind, MirrorStore, ProviderProofs, StoreError, WithheldVersions};
+use crate::store::{FlawKind, MirrorError, MirrorStore, ProviderProofs, WithheldVersions};
 use crate::version::Version;
 
 const NO_SIGNATURE: &str =
@@ -78,7 +78,7 @@ impl ProvedMirrorSource {
         hidden.map_err(|error| self.unreadable(error))
     }
 
-    async fn proofs(&self, addr: &ProviderAddr) -> Result<Arc<ProviderProofs>, StoreError> {
+    async fn proofs(&self, addr: &ProviderAddr) -> Result<Arc<ProviderProofs>, MirrorError> {
         let read = || {
             let (store, addr) = (self.store.clone(), addr.clone());
             on_blocking_pool(move || store.proofs(&addr))
@@ -86,8 +86,8 @@ impl ProvedMirrorSource {
         self.proofs.get_or_ask(addr.clone(), read).await
     }
 
-    fn unreadable(&self, error: StoreError) -> SourceError {
-        if let StoreError::Disk(error) = error {
+    fn unreadable(&self, error: MirrorError) -> SourceError {
+        if let MirrorError::Disk(error) = error {
             return error.into();
         }
         let root = self.store.root();
@@ -125,7 +125,7 @@ impl ProvedMirrorSource {
         let meta = self.found.package_meta(id).await?;
         let unproved = |reason: String| SourceError::Unproved { id: Box::new(id.clone()), reason };
         let proofs = self.proofs(&id.addr).await.map_err(|error| {
-            if let StoreError::Disk(error) = error {
+            if let MirrorError::Disk(error) = error {
                 error.into()
             } else {
                 unproved(with_causes(&error))

@@ -8,7 +8,8 @@ use parking_lot::Mutex;
 use crate::address::ProviderAddr;
 use crate::disk;
 use crate::document::{KnownSigners, Voucher};
-use crate::store::{SignerFile, StoreError};
+use crate::failure::Diagnostic;
+use crate::store::SignerFile;
 
 /// The signers of the packages that a run has installed or locked. Clones share them.
 #[derive(Debug, Clone, Default)]
@@ -30,7 +31,7 @@ impl SeenSigners {
         &self,
         file: &SignerFile,
         revoked: impl IntoIterator<Item = String>,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), Diagnostic> {
         let mut new = self.seen().clone();
         new.revoke(revoked, &today());
         add_first(file, new).await
@@ -45,13 +46,13 @@ impl SeenSigners {
 pub(in crate::ops) async fn add_first(
     file: &SignerFile,
     mut new: KnownSigners,
-) -> Result<(), StoreError> {
+) -> Result<(), Diagnostic> {
     new.forget_known(&file.read()?);
     add(file, &new).await
 }
 
 /// Adds signers to a file, and waits while another process writes to it.
-pub(in crate::ops) async fn add(file: &SignerFile, new: &KnownSigners) -> Result<(), StoreError> {
+pub(in crate::ops) async fn add(file: &SignerFile, new: &KnownSigners) -> Result<(), Diagnostic> {
     let ask = || {
         let (file, new) = (file.clone(), new.clone());
         move || file.try_add(&new)

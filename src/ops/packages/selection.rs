@@ -2,8 +2,8 @@
 
 use crate::address::ProviderAddr;
 use crate::document::{AvailableVersions, RefusedRelease};
-use crate::ops::OpError;
-use crate::source::{ReleasePolicy, Source};
+use crate::failure::{Diagnostic, ExitCode, hint};
+use crate::source::{ReleasePolicy, Source, SourceError};
 use crate::version::{Latest, MajorMinor, Prereleases, Version, VersionConstraints};
 
 /// Which of the matching versions to take.
@@ -30,6 +30,35 @@ pub(in crate::ops) struct Chosen<V> {
     versions: Vec<V>,
     /// Newer releases that the rules do not allow, newest first.
     refused: Vec<RefusedRelease>,
+}
+
+/// Why no version can be chosen.
+#[derive(Debug)]
+pub(in crate::ops) enum ChoiceError {
+    /// The rules do not allow the versions that match.
+    Refused(Box<RefusedRelease>),
+    Other(Diagnostic),
+}
+
+impl From<Box<RefusedRelease>> for ChoiceError {
+    fn from(refused: Box<RefusedRelease>) -> Self {
+        Self::Refused(refused)
+    }
+}
+
+impl From<Diagnostic> for ChoiceError {
+    fn from(error: Diagnostic) -> Self {
+        Self::Other(error)
+    }
+}
+
+impl From<ChoiceError> for Diagnostic {
+    fn from(error: ChoiceError) -> Self {
+        match error {
+            ChoiceError::Refused(refused) => refused.into(),
+            ChoiceError::Other(error) => error,
+        }
+    }
 }
 
 /// How many releases may be refused before one is chosen.
@@ -121,7 +150,7 @@ impl<'a> Candidates<'a> {
         constraints: &VersionConstraints,
         latest: Latest,
         prereleases: Prereleases,
-    ) -> Result<Chosen<Version>, OpError> {
+    ) -> Result<Chosen<Version>, Diagnostic> {
         let newest_first = self.answer.versions.iter().rev().map(|offer| &offer.version);
         let matching = constraints.matching(newest_first, prereleases);
         choose_latest(matching, latest, async |version| self.refusal(version).await).await
@@ -133,14 +162,14 @@ impl<'a> Candidates<'a> {
         constraints: &VersionConstraints,
         choice: &Choice,
         prereleases: Prereleases,
-    ) -> Result<Vec<Version>, OpError> {
+    ) -> Result<Vec<Version>, ChoiceError> {
         let latest = match choice {
             Choice::Newest(latest) => *latest,
             Choice::Exactly(version) => {
                 self.policy.rules.check_provider(self.addr, version)?;
                 let denial = self.source.denial(self.addr, version).await;
-                let unreadable = |source| OpError::Versions { addr: self.addr.clone(), source };
-                return match denial.map_err(unreadable)? {
+
+                return match denial.map_err(|error| versions_error(self.addr, error))? {
                     Some(denied) => Err(denied.into()),
                     None => Ok(vec![version.clone()]),
                 };
@@ -148,7 +177,7 @@ impl<'a> Candidates<'a> {
         };
         let versions = self.latest(constraints, latest, prereleases).await?.accepted()?;
         if versions.is_empty() {
-            return Err(no_matching_version(self.addr, constraints, self.answer));
+            return Err(no_matching_version(self.addr, constraints, self.answer).into());
         }
         Ok(versions)
     }
@@ -157,14 +186,14 @@ impl<'a> Candidates<'a> {
     pub(in crate::ops) async fn newest(
         &self,
         constraints: &VersionConstraints,
-    ) -> Result<Version, OpError> {
+    ) -> Result<Version, Diagnostic> {
         let choice = Choice::Newest(Latest::ONE);
         let mut chosen = self.choose(constraints, &choice, Prereleases::ExactOnly).await?;
         Ok(chosen.remove(0))
     }
 
     /// Why the rules do not allow a version.
-    async fn refusal(&self, version: &Version) -> Result<Option<Box<RefusedRelease>>, OpError> {
+    async fn refusal(&self, version: &Version) -> Result<Option<Box<RefusedRelease>>, Diagnostic> {
         let (addr, rules) = (self.addr, &self.policy.rules);
         if let Err(denied) = rules.check_provider(addr, version) {
             return Ok(Some(denied));
@@ -174,39 +203,62 @@ impl<'a> Candidates<'a> {
             return Ok(None);
         };
         let released = self.source.release_date(addr, version).await;
-        let released = released.map_err(|source| OpError::ReleaseDate {
-            addr: addr.clone(),
-            version: version.clone(),
-            source: Box::new(source),
+        let released = released.map_err(|error| {
+            without_date(error)
+                .context(format!("cannot find out when `{addr}` {version} was released"))
         })?;
         Ok(self.policy.refusal_of_provider(addr, version, limit, released))
     }
+}
+
+/// The error for a source that cannot list the versions of a provider.
+pub(in crate::ops) fn versions_error(addr: &ProviderAddr, cause: SourceError) -> Diagnostic {
+    Diagnostic::from(cause).context(format!("cannot find the versions of `{addr}`"))
+}
+
+/// Adds the hint for a release whose date is needed for the minimum age, but cannot be found.
+pub(in crate::ops) fn without_date(error: impl Into<Diagnostic>) -> Diagnostic {
+    let error = error.into();
+    if error.exit_code() == ExitCode::Verification {
+        return error;
+    }
+    error.hint("to choose releases whatever their age, pass `--min-age 0d`")
 }
 
 pub(in crate::ops) fn no_matching_version(
     addr: &ProviderAddr,
     constraints: &VersionConstraints,
     answer: &AvailableVersions,
-) -> OpError {
+) -> Diagnostic {
+    let error = |message: String| ExitCode::NotFound.error(message);
     if answer.versions.iter().any(|offer| constraints.refuses_as_zero(&offer.version)) {
-        return OpError::VersionZero { addr: addr.clone() };
-    }
-    if !answer.hidden_by.is_empty() && !answer.versions.is_empty() {
-        return OpError::NoLocalVersion {
-            addr: addr.clone(),
-            constraints: constraints.clone(),
-            dirs: answer.hidden_by.clone(),
-        };
+        let message = format!(
+            "only version 0.0.0 of `{addr}` matches, which `terraform` and `tofu` never select"
+        );
+        return error(message).hint("give the package another version, e.g. 0.0.1");
     }
     let stable = answer.versions.iter().rfind(|offer| !offer.version.is_prerelease());
-    let newest = stable.or(answer.versions.last()).map(|offer| offer.version.clone());
-    let offered = answer.versions.iter().map(|offer| &offer.version);
-    OpError::NoMatchingVersion {
-        addr: addr.clone(),
-        constraints: constraints.clone(),
-        newest,
-        matches_prerelease: constraints.matching(offered, Prereleases::Included).next().is_some(),
+    let Some(newest) = stable.or(answer.versions.last()).map(|offer| &offer.version) else {
+        return error(format!("`{addr}` has no versions"));
+    };
+    if !answer.hidden_by.is_empty() {
+        let dirs = answer.hidden_by.join(" or ");
+        let hint = "the registry is not asked for providers in an implied local mirror; delete this one there to use the registry";
+        return error(format!("no version of `{addr}` in {dirs} matches `{constraints}`"))
+            .hint(hint);
     }
+    let message = if constraints.is_empty() {
+        format!("all versions of `{addr}` are prereleases")
+    } else {
+        format!("no version of `{addr}` matches `{constraints}`")
+    };
+    let list = hint!("run ", ["versions", addr], " to list all versions");
+    let offered = answer.versions.iter().map(|offer| &offer.version);
+    let prerelease = constraints.matching(offered, Prereleases::Included).next();
+    let exact = "a prerelease is only selected by its exact version, e.g. `@1.0.0-beta1`";
+    error(message)
+        .hint(hint!("the newest version is {newest}").and(list))
+        .with_hints(prerelease.map(|_| exact))
 }
 
 #[cfg(test)]
@@ -235,6 +287,7 @@ mod tests {
         let candidates = Candidates::of(&source, &addr, &answer, None);
         let constraints = constraints.parse().unwrap();
         let chosen = candidates.choose(&constraints, choice, prereleases).now_or_never().unwrap();
+        let chosen = chosen.map_err(Diagnostic::from);
         chosen
             .map(|versions| versions.iter().map(ToString::to_string).collect())
             .unwrap_or_default()
@@ -271,7 +324,7 @@ mod tests {
             let refusal = async |version: &Version| {
                 asked.set(asked.get() + 1);
                 let refusal = || RefusedRelease::new(&"net", version, refusal.clone());
-                Ok::<_, OpError>((asked.get() <= refused).then(refusal))
+                Ok::<_, Diagnostic>((asked.get() <= refused).then(refusal))
             };
             let chosen = choose_latest(newest_first, Latest::ONE, refusal).now_or_never();
             let chosen = chosen.unwrap().unwrap();

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use crate::address::{Platform, ProviderAddr};
 use crate::document::PackageId;
-use crate::failure::ExitCode;
+use crate::failure::{ExitCode, Hint, hint};
 use crate::store::MirrorLayout;
 use crate::version::Version;
 
@@ -109,21 +109,21 @@ impl FindingKind {
             Self::Damaged => Kind::new("damaged", ExitCode::Verification, "an archive or directory is hostile or broken, or cannot be hashed").against_proof().mended(),
             Self::BadSignature => Kind::new("bad-signature", ExitCode::Verification, "a signature, or the document that it signs, does not prove the package").against_proof().mended(),
             Self::Unsigned => Kind::new("unsigned", ExitCode::Verification, "a signature is missing, although one was announced or `--require-signature` is set").against_proof().mended(),
-            Self::ChangedKey => Kind::new("changed-key", ExitCode::Verification, "the signing key is not known from earlier versions in the mirror").against_proof().hint("if the publisher changed keys, confirm the new key through a channel other than the registry, then mirror the version with `provender mirror --check --accept-new-keys`"),
-            Self::ExpiredKey => Kind::new("expired-key", ExitCode::Verification, "the signing key has expired, and `--expired-keys reject` is set").against_proof().hint("ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`"),
-            Self::UnpublishedHash => Kind::new("unpublished-hash", ExitCode::Verification, "a lock file has a hash that is not published, because the release was replaced, or that no package can have").hint("look for the commit that added the hash, and remove it from the lock file if it was forged; otherwise ask the publisher whether the release was replaced"),
+            Self::ChangedKey => Kind::new("changed-key", ExitCode::Verification, "the signing key is not known from earlier versions in the mirror").against_proof().hint(|| hint!("if the publisher changed keys, confirm the new key through a channel other than the registry, then mirror the version with ", ["mirror", "--check", "--accept-new-keys"])),
+            Self::ExpiredKey => Kind::new("expired-key", ExitCode::Verification, "the signing key has expired, and `--expired-keys reject` is set").against_proof().hint(|| hint!("ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`")),
+            Self::UnpublishedHash => Kind::new("unpublished-hash", ExitCode::Verification, "a lock file has a hash that is not published, because the release was replaced, or that no package can have").hint(|| hint!("look for the commit that added the hash, and remove it from the lock file if it was forged; otherwise ask the publisher whether the release was replaced")),
             Self::WrongIndex => Kind::new("wrong-index", ExitCode::Verification, "an index, or another document for clients, is missing or is not what the verified packages need").mended(),
-            Self::NotPublished => Kind::new("not-published", ExitCode::NotFound, "the registry does not have the version, or not for the platform").hint("run `provender versions ADDRESS` to list the available versions; a mirror may still have this one"),
+            Self::NotPublished => Kind::new("not-published", ExitCode::NotFound, "the registry does not have the version, or not for the platform").hint(|| hint!("run ", ["versions", "ADDRESS"], " to list the available versions").and("a mirror may still have this one")),
             Self::Missing => Kind::new("missing", ExitCode::Difference, "a file, package or module is missing").against_proof().mended(),
-            Self::Unlocked => Kind::new("unlocked", ExitCode::Difference, "a package or module is not in the lock file").hint("lock it with `provender lock`"),
-            Self::Incomparable => Kind::new("incomparable", ExitCode::Difference, "the locked hashes cannot be compared with the package, e.g. `zh` hashes or the `h1` hash of an archive with a directory").hint("run `provender lock` to add the `h1` and `zh` hashes of the package that the registry publishes"),
-            Self::NotExecutable => Kind::new("not-executable", ExitCode::Difference, "the plugin of an installed package is not executable").mended().hint("run with `--fix` to make the plugin executable again"),
+            Self::Unlocked => Kind::new("unlocked", ExitCode::Difference, "a package or module is not in the lock file").hint(|| hint!("lock it with ", ["lock"])),
+            Self::Incomparable => Kind::new("incomparable", ExitCode::Difference, "the locked hashes cannot be compared with the package, e.g. `zh` hashes or the `h1` hash of an archive with a directory").hint(|| hint!("run ", ["lock"], " to add the `h1` and `zh` hashes of the package that the registry publishes")),
+            Self::NotExecutable => Kind::new("not-executable", ExitCode::Difference, "the plugin of an installed package is not executable").mended().hint(|| hint!("run with `--fix` to make the plugin executable again")),
             Self::StaleIndex => Kind::new("stale-index", ExitCode::Difference, "an index does not list an existing package, or lists a missing version").mended(),
             Self::Leftover => Kind::new("leftover", ExitCode::Difference, "a hidden `.terraform-provider-*.zip` of a failed `terraform providers mirror`, which that command may use as the package").mended(),
-            Self::Stray => Kind::new("stray", ExitCode::Difference, "an unknown file, a second copy of a package, or an archive that the tools read as another version").hint("delete it, or mirror the package with `provender mirror`"),
+            Self::Stray => Kind::new("stray", ExitCode::Difference, "an unknown file, a second copy of a package, or an archive that the tools read as another version").hint(|| hint!("delete it").or(hint!("mirror the package with ", ["mirror"]))),
             Self::Unreadable => Kind::new("unreadable", ExitCode::Difference, "a document in the mirror cannot be read; `--fix` writes a new index, but never changes records").mended(),
-            Self::HandEdited => Kind::new("hand-edited", ExitCode::Difference, "a lock file has a list of hashes that no tool would write").hint("compare the lock file with its last reviewed version; `provender lock` writes it as the tools do"),
-            Self::BadLock => Kind::new("bad-lock", ExitCode::Local, "a lock file cannot be parsed, or has an unresolved merge conflict").hint("`provender lock` repairs `constraints`; after a merge conflict, keep one side, e.g. with `git checkout --ours FILE`, then run `provender lock` to complete it"),
+            Self::HandEdited => Kind::new("hand-edited", ExitCode::Difference, "a lock file has a list of hashes that no tool would write").hint(|| hint!("compare the lock file with its last reviewed version").and(hint!(["lock"], " writes it as the tools do"))),
+            Self::BadLock => Kind::new("bad-lock", ExitCode::Local, "a lock file cannot be parsed, or has an unresolved merge conflict").hint(|| hint!(["lock"], " repairs `constraints`").and(hint!("after a merge conflict, keep one side, e.g. with `git checkout --ours FILE`, then run ", retry["lock"], " to complete it"))),
         }
     }
 
@@ -152,8 +152,8 @@ impl FindingKind {
         self.facts().remedy
     }
 
-    pub(in crate::ops) fn hint(self) -> Option<&'static str> {
-        self.facts().hint
+    pub(in crate::ops) fn hint(self) -> Option<Hint> {
+        self.facts().hint.map(|hint| hint())
     }
 }
 
@@ -163,7 +163,8 @@ struct Kind {
     meaning: &'static str,
     is_against_proof: bool,
     remedy: Remedy,
-    hint: Option<&'static str>,
+    /// Built on demand, because the other facts are needed for every finding.
+    hint: Option<fn() -> Hint>,
 }
 
 impl Kind {
@@ -176,11 +177,15 @@ impl Kind {
     }
 
     fn mended(self) -> Self {
-        let hint = "after finding the cause, run with `--fix` to download damaged or missing packages again and to rewrite indexes";
+        let hint = || {
+            hint!(
+                "after finding the cause, run with `--fix` to download damaged or missing packages again and to rewrite indexes"
+            )
+        };
         Self { remedy: Remedy::Mend, hint: Some(hint), ..self }
     }
 
-    fn hint(self, hint: &'static str) -> Self {
+    fn hint(self, hint: fn() -> Hint) -> Self {
         Self { hint: Some(hint), ..self }
     }
 }

@@ -1,7 +1,8 @@
 //! The results for the modules of a root module.
 
 use crate::config::OpenCall;
-use crate::ops::{Action, OpError};
+use crate::failure::Diagnostic;
+use crate::ops::Action;
 use crate::version::ModuleVersion;
 
 /// The result for a call of a module that is not local, or for a module package.
@@ -14,7 +15,7 @@ pub struct ModuleOutcome {
     /// Only for modules from registries.
     pub version: Option<String>,
     pub action: Action,
-    pub error: Option<OpError>,
+    pub error: Option<Diagnostic>,
     /// Only if the run has several root modules.
     pub root: Option<String>,
 }
@@ -44,7 +45,7 @@ impl ModuleOutcome {
         Self::new(&*call.key, call.source.redacted(), version, action)
     }
 
-    pub(in crate::ops) fn failed(self, error: OpError) -> Self {
+    pub(in crate::ops) fn failed(self, error: Diagnostic) -> Self {
         Self { action: Action::Failed, error: Some(error), ..self }
     }
 }

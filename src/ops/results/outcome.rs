@@ -3,10 +3,14 @@
 use std::collections::BTreeSet;
 
 use crate::document::{PackageId, Verdict};
-use crate::failure::{Classify, ExitCode};
-use crate::ops::{ModuleOutcome, OpError, PackageFailure};
+use crate::failure::{Diagnostic, ExitCode};
+use crate::ops::ModuleOutcome;
 use crate::store::CacheContents;
 use crate::version::Version;
+
+/// The hint for a version whose platforms cannot be chosen automatically.
+pub(in crate::ops) const NAME_PLATFORMS_HINT: &str =
+    "name the platforms instead, e.g. `--platform linux_amd64`";
 
 /// What was done with a package, or would be done.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -65,7 +69,9 @@ pub struct PackageOutcome {
     pub verdict: Option<Verdict>,
     /// Size of the archive in bytes, if known.
     pub size: Option<u64>,
-    pub error: Option<OpError>,
+    pub error: Option<Diagnostic>,
+    /// Whether the source has a package, but it failed verification. People have to find out why.
+    pub is_refused: bool,
     /// Path of the root module below the searched directory, if the run has several.
     pub root: Option<String>,
 }
@@ -77,17 +83,37 @@ impl PackageOutcome {
         verdict: Option<Verdict>,
         size: Option<u64>,
     ) -> Self {
-        Self { id, action, previous: None, verdict, size, error: None, root: None }
+        Self {
+            id,
+            action,
+            previous: None,
+            verdict,
+            size,
+            error: None,
+            is_refused: false,
+            root: None,
+        }
     }
 
-    pub fn failed(verb: &'static str, id: PackageId, failure: PackageFailure) -> Self {
-        let error = OpError::of_package(verb, &id, failure);
+    /// The outcome with the error "cannot `verb` `id`".
+    pub fn failed(verb: &'static str, id: PackageId, failure: impl Into<Diagnostic>) -> Self {
+        let error = package_error(verb, &id, failure);
         Self::failed_by(id, error)
     }
 
-    pub(in crate::ops) fn failed_by(id: PackageId, error: OpError) -> Self {
-        Self { error: Some(error), ..Self::done(id, Action::Failed, None, None) }
+    pub(in crate::ops) fn failed_by(id: PackageId, error: Diagnostic) -> Self {
+        let is_refused = error.exit_code() == ExitCode::Verification;
+        Self { error: Some(error), is_refused, ..Self::done(id, Action::Failed, None, None) }
     }
+}
+
+/// The error "cannot `verb` `id`".
+pub(in crate::ops) fn package_error(
+    verb: &str,
+    id: &PackageId,
+    cause: impl Into<Diagnostic>,
+) -> Diagnostic {
+    cause.into().context(format!("cannot {verb} {id}"))
 }
 
 #[derive(Debug, Default)]
@@ -97,7 +123,7 @@ pub struct Summary {
     /// One entry for each call of a module that is not local, sorted by key.
     pub modules: Vec<ModuleOutcome>,
     /// Failures that concern no single package, such as an address without a matching version.
-    pub failures: Vec<OpError>,
+    pub failures: Vec<Diagnostic>,
     /// The names of the lock files that were written.
     pub written: Vec<&'static str>,
 }
@@ -135,14 +161,20 @@ impl Summary {
     }
 
     /// Errors for the versions that were skipped for every platform.
-    pub fn absent_versions(&self) -> Vec<OpError> {
+    pub fn absent_versions(&self) -> Vec<Diagnostic> {
         let version = |it: &PackageOutcome| (it.id.addr.clone(), it.id.version.clone());
         let (skipped, rest): (Vec<_>, Vec<_>) =
             self.packages.iter().partition(|it| it.action == Action::Skipped);
         let there: BTreeSet<_> = rest.into_iter().map(version).collect();
         let skipped: BTreeSet<_> = skipped.into_iter().map(version).collect();
         let absent = skipped.difference(&there).cloned();
-        absent.map(|(addr, version)| OpError::NoPlatformOfMirror { addr, version }).collect()
+        // Without `--platform`, a mirror gets only the platforms that it has.
+        let error = |(addr, version)| {
+            let message =
+                format!("`{addr}` {version} is not published for any platform of the mirror");
+            ExitCode::NotFound.error(message).hint(NAME_PLATFORMS_HINT)
+        };
+        absent.map(error).collect()
     }
 
     pub fn sort(&mut self) {
@@ -165,7 +197,7 @@ impl Summary {
     }
 
     /// All failures, starting with those of packages.
-    pub fn errors(&self) -> impl Iterator<Item = &OpError> {
+    pub fn errors(&self) -> impl Iterator<Item = &Diagnostic> {
         self.packages
             .iter()
             .filter_map(|outcome| outcome.error.as_ref())
@@ -175,6 +207,6 @@ impl Summary {
 
     /// The exit code of the most serious failure; `None` if there was no failure.
     pub fn exit_code(&self) -> Option<ExitCode> {
-        ExitCode::gravest(self.errors().map(Classify::exit_code))
+        ExitCode::gravest(self.errors().map(Diagnostic::exit_code))
     }
 }

@@ -4,9 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::address::ProviderAddr;
 use crate::document::{PackageId, Verdict};
-use crate::failure::{Classify, ExitCode};
-use crate::ops::error::for_all_roots;
-use crate::ops::{Action, Finding, FindingKind, OpError, PackageOutcome, Remedy, Summary};
+use crate::failure::{Diagnostic, ExitCode, Hint, Scope, hint};
+use crate::ops::{Action, Finding, FindingKind, PackageOutcome, Remedy, Summary};
 use crate::version::Version;
 
 #[derive(Debug, Default)]
@@ -48,7 +47,7 @@ impl Verification {
     pub(in crate::ops) fn of(
         looked_at: BTreeMap<PackageId, Known>,
         findings: Vec<Finding>,
-        failures: Vec<OpError>,
+        failures: Vec<Diagnostic>,
     ) -> Self {
         let looked_at = looked_at.into_iter().map(|(id, known)| LookedAt { id, root: None, known });
         Self::of_roots(looked_at, findings, failures)
@@ -58,7 +57,7 @@ impl Verification {
     pub(in crate::ops) fn of_roots(
         looked_at: impl IntoIterator<Item = LookedAt>,
         mut findings: Vec<Finding>,
-        failures: Vec<OpError>,
+        failures: Vec<Diagnostic>,
     ) -> Self {
         findings.sort_by(|a, b| order(a).cmp(&order(b)));
         findings.dedup();
@@ -98,25 +97,29 @@ impl Verification {
     }
 
     /// The error for the remaining problems; `None` if there are none.
-    pub fn failure(&self) -> Option<OpError> {
+    pub fn failure(&self) -> Option<Diagnostic> {
         let exit_code = ExitCode::gravest(self.remaining().map(|it| it.kind.exit_code()))?;
-        let mut hints: Vec<String> = Vec::new();
+        let mut hints: Vec<Hint> = Vec::new();
         for kind in FindingKind::ALL {
             let of_kind = self.remaining().filter(|it| it.kind == kind);
             for hint in of_kind.filter_map(|it| hint(it, self.fix_state)) {
-                let hint = if self.is_recursive { for_all_roots(hint) } else { hint.to_owned() };
                 if !hints.contains(&hint) {
                     hints.push(hint);
                 }
             }
         }
-        Some(OpError::Findings { problems: self.remaining().count(), exit_code, hints })
+        let problems = match self.remaining().count() {
+            1 => "1 problem".to_owned(),
+            count => format!("{count} problems"),
+        };
+        let error = exit_code.error(format!("verification found {problems}")).with_hints(hints);
+        Some(if self.is_recursive { error.with_scope(Scope::AllRoots) } else { error })
     }
 
     /// The exit code of the most serious problem or failure; `None` if there is none.
     pub fn exit_code(&self) -> Option<ExitCode> {
         let found = self.remaining().map(|finding| finding.kind.exit_code());
-        ExitCode::gravest(found.chain(self.summary.errors().map(Classify::exit_code)))
+        ExitCode::gravest(found.chain(self.summary.errors().map(Diagnostic::exit_code)))
     }
 
     /// Adds the problems of the verification `before` that `--fix` has repaired, marked as fixed.
@@ -185,20 +188,22 @@ fn order(finding: &Finding) -> impl Ord + '_ {
     (&finding.lock, &finding.subject, finding.kind, &finding.path, &finding.got, &finding.expected)
 }
 
-fn hint(finding: &Finding, fix_state: FixState) -> Option<&'static str> {
+fn hint(finding: &Finding, fix_state: FixState) -> Option<Hint> {
     let is_mendable = finding.remedy() == Remedy::Mend;
     let is_of_mendable_kind = finding.kind.remedy() == Remedy::Mend;
     if is_of_mendable_kind && (!is_mendable || fix_state == FixState::Over) {
         return None;
     }
     if finding.kind == FindingKind::Unlocked && finding.subject.module.is_some() {
-        return Some("run `provender lock`, then commit `.provender.lock.hcl`");
+        return Some(hint!("run ", ["lock"], ", then commit `.provender.lock.hcl`"));
     }
     // Other hashes than the locked ones mean that only other platforms are locked.
     if finding.kind == FindingKind::Unlocked && finding.got.is_some() {
-        return Some(
-            "run `provender lock --platform OS_ARCH` to add the platform to the lock file",
-        );
+        return Some(hint!(
+            "run ",
+            ["lock", "--platform", "OS_ARCH"],
+            " to add the platform to the lock file"
+        ));
     }
     finding.kind.hint()
 }

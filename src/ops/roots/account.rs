@@ -11,15 +11,18 @@ use std::sync::Arc;
 use crate::address::{ProviderAddr, Tool};
 use crate::document::lock_file::OddConstraints;
 use crate::document::{LOCK_FILE_NAME, Locks, PackageId, ProviderLock};
+use crate::failure::{Diagnostic, RootOption, Scope, hint};
 use crate::hash::{HashScheme, PackageHash};
-use crate::ops::error::{VERB_OF_LOCK, for_all_roots};
 use crate::ops::roots::lock_file::{adopted, read_locks_with};
 use crate::ops::roots::selection::{Question, locked_version, select_versions};
 use crate::ops::{
-    Action, LockedVersions, ModuleOutcome, OpError, PackageOutcome, Reporter, RootRequirements,
-    SourcedRoot, Summary, Warnings,
+    Action, LockedVersions, ModuleOutcome, PackageOutcome, Reporter, RootRequirements, SourcedRoot,
+    Summary, Warnings,
 };
 use crate::version::{Version, VersionConstraints};
+
+/// The verb in errors of `lock`, which have other hints than those of `install`.
+pub(in crate::ops) const VERB_OF_LOCK: &str = "lock";
 
 /// What is installed or locked for a root module.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -76,8 +79,7 @@ struct Results {
     open: usize,
     /// Whether a failure keeps the lock file from being written.
     is_spoilt: bool,
-    /// The failures so far, as text.
-    failed: BTreeSet<String>,
+
     /// Whether a written lock has fewer platforms than that of the earlier version.
     has_lost_platforms: bool,
 }
@@ -90,7 +92,7 @@ impl<'r> RootAccount<'r> {
         terms: Terms<'r>,
         mut required: RootRequirements,
         mut modules: Summary,
-    ) -> Result<Self, OpError> {
+    ) -> Result<Self, Diagnostic> {
         root.modules.note_hosts_of_others(&required.hosts_of_others);
         modules.failures.append(&mut required.failures);
         if terms.kinds == Kinds::Modules {
@@ -121,7 +123,7 @@ impl<'r> RootAccount<'r> {
             locks: old.clone(),
             open: 0,
             is_spoilt: false,
-            failed: BTreeSet::new(),
+
             has_lost_platforms: false,
         };
         let results = RefCell::new(results);
@@ -143,6 +145,7 @@ impl<'r> RootAccount<'r> {
                 root: self.root,
                 addr,
                 constraints,
+                places: &self.required.places,
                 locked: locked_version(addr, constraints, locked, &self.root.source.policy().rules),
                 previous,
             }
@@ -207,30 +210,34 @@ impl<'r> RootAccount<'r> {
     }
 
     /// Records that an expected package failed. The lock file does not change then.
-    pub(in crate::ops) fn enter_failure(&self, id: &PackageId, error: OpError) {
+    pub(in crate::ops) fn enter_failure(&self, id: &PackageId, error: Diagnostic) {
         self.results.borrow_mut().is_spoilt = true;
         self.enter_missing(id, error);
     }
 
     /// Records that an expected package is not published. The others are still locked.
-    pub(in crate::ops) fn enter_missing(&self, id: &PackageId, error: OpError) {
+    pub(in crate::ops) fn enter_missing(&self, id: &PackageId, error: Diagnostic) {
         self.enter(PackageOutcome::failed_by(id.clone(), self.with_context(error)), None);
     }
 
     /// Records a failure that does not belong to a single package. The lock file does not change
     /// then.
-    pub(in crate::ops) fn fail(&self, error: OpError) {
+    pub(in crate::ops) fn fail(&self, error: Diagnostic) {
         let error = self.with_context(error);
         let mut results = self.results.borrow_mut();
         results.is_spoilt = true;
         // The same failure may concern several platforms.
-        if results.failed.insert(format!("{error:?}")) {
+        if !results.summary.failures.contains(&error) {
             results.summary.failures.push(error);
         }
     }
 
-    fn with_context(&self, error: OpError) -> OpError {
-        let error = error.located(&self.required.places).with_mirror_hint(self.terms.verb);
+    fn with_context(&self, mut error: Diagnostic) -> Diagnostic {
+        let lacks_registry = error.chain().any(|cause| cause.scope() == Some(&Scope::Host));
+        // `lock` asks the registries unless a mirror is named.
+        if self.terms.verb == VERB_OF_LOCK && lacks_registry {
+            error = error.hint("without access to the registry, use a mirror with `--from DIR`");
+        }
         error.in_root(self.terms.verb, self.root.name.as_deref())
     }
 
@@ -332,7 +339,7 @@ impl Results {
 
 /// Adds the root module's name to the results for its modules, if the run has several.
 fn of_root(modules: Summary, verb: &'static str, root: Option<&str>) -> Summary {
-    let named = |error: OpError| error.in_root(verb, root);
+    let named = |error: Diagnostic| error.in_root(verb, root);
     let outcome = |module: ModuleOutcome| ModuleOutcome {
         error: module.error.map(named),
         root: root.map(str::to_owned),
@@ -348,10 +355,10 @@ fn of_root(modules: Summary, verb: &'static str, root: Option<&str>) -> Summary 
 /// Warns once if any lock file lacks platforms that it had.
 pub(in crate::ops) fn warn_of_lost_platforms(accounts: &[&RootAccount<'_>]) {
     if accounts.iter().any(|account| account.results.borrow().has_lost_platforms) {
-        let text = "hashes for other platforms were removed with the old versions; run `provender lock --platform OS_ARCH` to add them";
         let is_tree = accounts.iter().any(|account| account.root.name.is_some());
-        let text = if is_tree { for_all_roots(text) } else { text.to_owned() };
-        tracing::warn!("{text}");
+        let hint = hint!("run ", ["lock", "--platform", "OS_ARCH"], " to add them");
+        let hint = if is_tree { hint.for_roots(&RootOption::Recursive) } else { hint };
+        tracing::warn!("hashes for other platforms were removed with the old versions; {hint}");
     }
 }
 

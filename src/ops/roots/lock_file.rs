@@ -7,11 +7,12 @@ use crate::config::RootModule;
 use crate::disk::{self, Boundary, DiskError, RootedPath};
 use crate::document::lock_file::{OddConstraints, OtherBlocks};
 use crate::document::{LOCK_FILE_NAME, Locks};
-use crate::ops::lock_text::LockText;
-use crate::ops::{Effect, OpError, Warnings};
+use crate::failure::Diagnostic;
+use crate::ops::lock_text::{LockFileError, LockText};
+use crate::ops::{Effect, Warnings};
 
 /// Reads the lock file of a root module. A missing file means no locks.
-pub(in crate::ops) fn read_locks(root: &RootModule) -> Result<Locks, OpError> {
+pub(in crate::ops) fn read_locks(root: &RootModule) -> Result<Locks, Diagnostic> {
     read_locks_with(root, OddConstraints::Refuse)
 }
 
@@ -19,15 +20,15 @@ pub(in crate::ops) fn read_locks(root: &RootModule) -> Result<Locks, OpError> {
 pub(in crate::ops) fn read_locks_with(
     root: &RootModule,
     odd: OddConstraints,
-) -> Result<Locks, OpError> {
-    read(&root.dir.join(LOCK_FILE_NAME), Some(&root.repository), root.tool, odd)
+) -> Result<Locks, Diagnostic> {
+    Ok(read(&root.dir.join(LOCK_FILE_NAME), Some(&root.repository), root.tool, odd)?)
 }
 
 pub(in crate::ops) fn read_lock_file(
     path: &Path,
     within: Option<&Boundary>,
     tool: Tool,
-) -> Result<Locks, OpError> {
+) -> Result<Locks, LockFileError> {
     read(path, within, tool, OddConstraints::Refuse)
 }
 
@@ -36,15 +37,13 @@ fn read(
     within: Option<&Boundary>,
     tool: Tool,
     odd: OddConstraints,
-) -> Result<Locks, OpError> {
+) -> Result<Locks, LockFileError> {
     let Some(file) = LockText::read(path, within)? else {
         return Ok(Locks::default());
     };
     let mut locks = match Locks::parse_with(&file.text, tool, odd) {
         Ok(locks) => locks,
-        Err(source) => {
-            return Err(file.invalid(path, OpError::Lock { path: path.to_owned(), source }));
-        }
+        Err(error) => return Err(file.invalid("lock file", path, error)),
     };
     if file.outside.is_some() {
         // They would be copied into the repository (promise 5).

@@ -1,8 +1,8 @@
 //! The results for the root modules of a tree.
 
 use crate::address::Tool;
-use crate::failure::{Classify, ExitCode};
-use crate::ops::{OpError, SourcedRoot, Summary};
+use crate::failure::{Diagnostic, ExitCode};
+use crate::ops::{SourcedRoot, Summary};
 
 #[derive(Debug, Default)]
 pub struct TreeSummary {
@@ -23,16 +23,17 @@ impl TreeSummary {
     pub fn of(
         verb: &'static str,
         roots: &[SourcedRoot<'_>],
-        results: Vec<Result<Summary, OpError>>,
+        results: Vec<Result<Summary, Diagnostic>>,
     ) -> Self {
-        let outcome = |(root, result): (&SourcedRoot<'_>, Result<Summary, OpError>)| RootOutcome {
-            name: root.name.clone().unwrap_or_default(),
-            tool: root.module.tool,
-            summary: result.unwrap_or_else(|error| Summary {
-                failures: vec![error.in_root(verb, root.name.as_deref())],
-                ..Summary::default()
-            }),
-        };
+        let outcome =
+            |(root, result): (&SourcedRoot<'_>, Result<Summary, Diagnostic>)| RootOutcome {
+                name: root.name.clone().unwrap_or_default(),
+                tool: root.module.tool,
+                summary: result.unwrap_or_else(|error| Summary {
+                    failures: vec![error.in_root(verb, root.name.as_deref())],
+                    ..Summary::default()
+                }),
+            };
         Self { roots: roots.iter().zip(results).map(outcome).collect() }
     }
 
@@ -43,6 +44,6 @@ impl TreeSummary {
     /// The exit code of the most serious failure; `None` if there was no failure.
     pub fn exit_code(&self) -> Option<ExitCode> {
         let errors = self.summaries().flat_map(Summary::errors);
-        ExitCode::gravest(errors.map(Classify::exit_code))
+        ExitCode::gravest(errors.map(Diagnostic::exit_code))
     }
 }

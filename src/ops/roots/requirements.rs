@@ -17,10 +17,11 @@ use crate::config::{
     state_files,
 };
 use crate::document::LOCK_FILE_NAME;
+use crate::failure::{Diagnostic, ResultExt};
+use crate::ops::Warnings;
 use crate::ops::modules::install::start_walk;
 use crate::ops::modules::place::ModulesPlace;
 use crate::ops::roots::lock_file::{adopted, read_locks};
-use crate::ops::{OpError, Warnings};
 use crate::version::{ModuleVersion, VersionConstraints};
 
 #[derive(Debug)]
@@ -38,7 +39,7 @@ pub struct RootRequirements {
     /// Whether every module and the state were read; otherwise there may be more requirements.
     pub is_complete: bool,
     /// Module calls whose source or version cannot be evaluated.
-    pub failures: Vec<OpError>,
+    pub failures: Vec<Diagnostic>,
     /// The calls of modules that are not installed, if only installed modules were read.
     pub not_installed: Vec<OpenCall>,
 }
@@ -46,11 +47,11 @@ pub struct RootRequirements {
 impl RootRequirements {
     /// The error for commands that need the providers of all modules, as the tools' `providers`
     /// commands do.
-    pub(in crate::ops) fn missing_module(&self) -> Option<OpError> {
+    pub(in crate::ops) fn missing_module(&self) -> Option<Diagnostic> {
         let OpenCall { key, place, .. } = self.not_installed.first()?;
         let problem = ModuleProblem::NotInstalled;
         let failure = ModuleFailure { key: key.to_string(), place: place.clone(), problem };
-        Some(OpError::ModuleCall(Box::new(failure)))
+        Some(Diagnostic::from(failure))
     }
 }
 
@@ -58,7 +59,7 @@ impl RootRequirements {
 pub fn root_requirements(
     root: &RootModule,
     warnings: Warnings,
-) -> Result<RootRequirements, OpError> {
+) -> Result<RootRequirements, Diagnostic> {
     let InstalledTree { walk, not_installed, .. } = InstalledTree::walk(root)?;
     let required = requirements_of_tree(walk, completeness(&not_installed), root, warnings)?;
     Ok(RootRequirements { not_installed, ..required })
@@ -67,27 +68,27 @@ pub fn root_requirements(
 /// Like [`root_requirements`], but without the state.
 pub(in crate::ops) fn configuration_requirements(
     root: &RootModule,
-) -> Result<RootRequirements, OpError> {
+) -> Result<RootRequirements, Diagnostic> {
     Ok(requirements_and_calls(root)?.0)
 }
 
 /// Whether the configuration of `root` requires any provider, which means that it needs a lock
 /// file.
-pub fn requires_providers(root: &RootModule) -> Result<bool, OpError> {
+pub fn requires_providers(root: &RootModule) -> Result<bool, Diagnostic> {
     let InstalledTree { walk, not_installed, .. } = InstalledTree::walk(root)?;
     let required = requirements_of_calls(walk, completeness(&not_installed), root, Warnings::Hide)?;
     Ok(!required.requirements.is_empty())
 }
 
 /// The hosts of the registries that the user's own modules need.
-pub(in crate::ops) fn own_hosts(root: &RootModule) -> Result<BTreeSet<Hostname>, OpError> {
+pub(in crate::ops) fn own_hosts(root: &RootModule) -> Result<BTreeSet<Hostname>, Diagnostic> {
     Ok(InstalledTree::walk(root)?.walk.own_hosts().into_iter().cloned().collect())
 }
 
 /// Like [`configuration_requirements`], and returns the calls of modules that are not local.
 pub(in crate::ops) fn requirements_and_calls(
     root: &RootModule,
-) -> Result<(RootRequirements, Vec<CalledModule>), OpError> {
+) -> Result<(RootRequirements, Vec<CalledModule>), Diagnostic> {
     let InstalledTree { walk, not_installed, calls } = InstalledTree::walk(root)?;
     let required = requirements_of_calls(walk, completeness(&not_installed), root, Warnings::Show)?;
     Ok((RootRequirements { not_installed, ..required }, calls))
@@ -108,7 +109,7 @@ struct InstalledTree {
 }
 
 impl InstalledTree {
-    fn walk(root: &RootModule) -> Result<Self, OpError> {
+    fn walk(root: &RootModule) -> Result<Self, Diagnostic> {
         let place = ModulesPlace::of(root);
         let manifest = place.read(root.tool)?;
         let mut walk = start_walk(root)?;
@@ -151,7 +152,7 @@ pub(in crate::ops) fn requirements_of_tree(
     completeness: Completeness,
     root: &RootModule,
     warnings: Warnings,
-) -> Result<RootRequirements, OpError> {
+) -> Result<RootRequirements, Diagnostic> {
     let root_scan = walk.modules.get("").map(|root| &root.scan);
     let place = root_scan.and_then(|scan| scan.declared.state.clone());
     let mut required = requirements_of_calls(walk, completeness, root, warnings)?;
@@ -170,7 +171,7 @@ pub(in crate::ops) fn requirements_of_tree(
 fn allow_locked_prereleases(
     required: &mut RootRequirements,
     root: &RootModule,
-) -> Result<(), OpError> {
+) -> Result<(), Diagnostic> {
     if required.of_state.is_empty() {
         return Ok(());
     }
@@ -188,7 +189,7 @@ pub(in crate::ops) fn requirements_of_calls(
     completeness: Completeness,
     root: &RootModule,
     warnings: Warnings,
-) -> Result<RootRequirements, OpError> {
+) -> Result<RootRequirements, Diagnostic> {
     let mut required = RootRequirements {
         requirements: walk.requirements(),
         places: walk.places(),
@@ -209,7 +210,7 @@ pub(in crate::ops) fn requirements_of_calls(
             return Err(error.into());
         }
         let has_no_value = failure.problem.is_of_value();
-        let error = OpError::ModuleCall(Box::new(failure));
+        let error = Diagnostic::from(failure);
         if !has_no_value {
             return Err(error);
         }
@@ -225,12 +226,13 @@ fn add_state(
     path: Option<PathBuf>,
     root: &RootModule,
     warnings: Warnings,
-) -> Result<(), OpError> {
+) -> Result<(), Diagnostic> {
     let Some(path) = path else {
         required.is_complete = false;
         return Ok(());
     };
-    let state = providers_in_state(&path, &root.repository, root.tool)?;
+    let state = providers_in_state(&path, &root.repository, root.tool)
+        .context("cannot read providers from the state file")?;
     for warning in &state.warnings {
         warnings.log(warning);
     }

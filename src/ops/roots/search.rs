@@ -4,9 +4,9 @@ use std::path::Path;
 
 use crate::address::DirPattern;
 use crate::config::{
-    Environment, FoundRootModules, RootModuleSearch, ToolChoice, data_dir, find_root_modules,
+    Environment, FoundRootModules, RootModuleSearch, RootModulesError, ToolChoice, data_dir,
+    find_root_modules,
 };
-use crate::ops::OpError;
 use crate::ops::blocking::on_blocking_pool;
 
 /// Finds the root modules in `top` and below, except in excluded directories, for `tool` or for the
@@ -16,12 +16,12 @@ pub async fn root_modules_below(
     tool: ToolChoice,
     environment: &Environment,
     excluded: &[DirPattern],
-) -> Result<FoundRootModules, OpError> {
+) -> Result<FoundRootModules, RootModulesError> {
     let search = RootModuleSearch {
         top: top.to_owned(),
         tool,
         data_dir: data_dir(environment),
         excluded: excluded.to_vec(),
     };
-    Ok(on_blocking_pool(move || find_root_modules(&search)).await?)
+    on_blocking_pool(move || find_root_modules(&search)).await
 }

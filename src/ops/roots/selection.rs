@@ -2,18 +2,19 @@
 //! requested only once.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use futures_util::StreamExt;
 use futures_util::stream;
 use tracing::Instrument;
 
 use crate::address::{ProviderAddr, Tool};
+use crate::config::CallPlace;
 use crate::document::ReleaseRules;
-use crate::ops::packages::selection::Candidates;
+use crate::failure::{Citation, Diagnostic, ExitCode, hint};
+use crate::ops::SourcedRoot;
+use crate::ops::packages::selection::{Candidates, versions_error};
 use crate::ops::spans::provider_span;
 use crate::ops::versions::tell_oddities;
-use crate::ops::{OpError, SourcedRoot};
 use crate::source::SourceError;
 use crate::version::{Prereleases, Version, VersionConstraints};
 
@@ -24,8 +25,10 @@ pub(in crate::ops) struct Question<'r> {
     pub(in crate::ops) root: &'r SourcedRoot<'r>,
     pub(in crate::ops) addr: &'r ProviderAddr,
     pub(in crate::ops) constraints: &'r VersionConstraints,
+    /// Where the root module requires each of its providers.
+    pub(in crate::ops) places: &'r BTreeMap<ProviderAddr, CallPlace>,
     /// The version that the lock file selects; `None` if the source has to be asked.
-    pub(in crate::ops) locked: Result<Option<Version>, OpError>,
+    pub(in crate::ops) locked: Result<Option<Version>, Diagnostic>,
     /// The version that is locked now, whether it stays or not.
     pub(in crate::ops) previous: Option<&'r Version>,
 }
@@ -40,7 +43,7 @@ pub enum LockedVersions {
 
 /// The version of each required provider, or why there is none, by root module number and address.
 pub(in crate::ops) type Selected<'r> =
-    BTreeMap<(usize, &'r ProviderAddr), Result<Version, OpError>>;
+    BTreeMap<(usize, &'r ProviderAddr), Result<Version, Diagnostic>>;
 
 /// The version that the lock file selects, if it has one.
 pub(in crate::ops) fn locked_version(
@@ -48,18 +51,25 @@ pub(in crate::ops) fn locked_version(
     constraints: &VersionConstraints,
     locked: Option<&Version>,
     rules: &ReleaseRules,
-) -> Result<Option<Version>, OpError> {
+) -> Result<Option<Version>, Diagnostic> {
     match locked {
         None => Ok(None),
         Some(locked) if constraints.allows(locked, Prereleases::ExactOnly) => {
             rules.check_provider(addr, locked)?;
             Ok(Some(locked.clone()))
         }
-        Some(locked) => Err(OpError::LockedVersion {
-            addr: addr.clone(),
-            locked: locked.clone(),
-            constraints: constraints.clone(),
-        }),
+        Some(locked) => {
+            let required = if constraints.is_empty() {
+                "a version that is not a prerelease".to_owned()
+            } else {
+                format!("`{constraints}`")
+            };
+            let error = ExitCode::Difference.error(format!(
+                "the lock file selects `{addr}` {locked}, but the configuration requires {required}"
+            ));
+            let upgrade = hint!("run ", ["lock", "--upgrade", addr], " to select another version");
+            Err(error.hint(upgrade.or("change the constraint")))
+        }
     }
 }
 
@@ -109,10 +119,14 @@ async fn ask<'r>(addr: &'r ProviderAddr, askers: Vec<Question<'r>>) -> Selected<
             selected
         }
         Err(source) => {
-            let numbers = askers.iter().map(|asker| asker.number);
-            let errors = errors(addr, source, askers.len());
-            let failed = numbers.zip(errors);
-            failed.map(|(it, error)| ((it, addr), Err(error))).collect()
+            let is_missing = (source.is_absence()
+                || matches!(source, SourceError::ProviderNowhere { .. }))
+                && !matches!(source, SourceError::Offline);
+            let error = versions_error(addr, source);
+            let failure = |asker: &Question<'_>| {
+                if is_missing { asker.locate(error.clone()) } else { error.clone() }
+            };
+            askers.iter().map(|asker| ((asker.number, addr), Err(failure(asker)))).collect()
         }
     }
 }
@@ -135,14 +149,28 @@ fn warn_of_withdrawal(asker: &Question<'_>, chosen: &Version) {
     }
 }
 
-/// One error for each of `count` root modules.
-fn errors(addr: &ProviderAddr, source: SourceError, count: usize) -> Vec<OpError> {
-    let addr = addr.clone();
-    let error = OpError::Versions { addr, source };
-    if count == 1 {
-        return vec![error];
+impl Question<'_> {
+    /// Adds where a provider that does not exist is required, which may be a typo.
+    fn locate(&self, mut error: Diagnostic) -> Diagnostic {
+        let Some(place) = self.places.get(self.addr) else {
+            return error;
+        };
+        if self.addr.is_implied() {
+            error = error.hint_first(self.source_hint());
+        }
+        error.context("cannot use the provider that is required").citing(place, Citation::In)
     }
-    let shared = Arc::new(error);
-    let all = (0..count).map(|_| OpError::Shared(Arc::clone(&shared)));
-    all.collect()
+
+    /// The hint for an address that the tools assume if a module gives no `source`.
+    fn source_hint(&self) -> String {
+        let ty = self.addr.ty();
+        match self.places.keys().find(|other| other.ty() == ty && *other != self.addr) {
+            Some(other) => format!(
+                "if you mean `{other}`, add it to `required_providers` in this module too; modules do not inherit it"
+            ),
+            None => format!(
+                "`hashicorp/{ty}` is assumed unless `required_providers` in the same module has a `source` for `{ty}`"
+            ),
+        }
+    }
 }

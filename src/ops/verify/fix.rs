@@ -12,17 +12,16 @@ use std::sync::Arc;
 
 use crate::address::{Platform, ProviderAddr, Tool};
 use crate::document::PackageId;
-use crate::failure::{Classify, ExitCode};
+use crate::failure::Diagnostic;
 use crate::http::SpecifiedBy;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::lock::lock_mirror;
 use crate::ops::{
     Choice, Exceptions, Fetcher, FindingKind, MirrorNotes, MirrorRequest, MissingPlatformPolicy,
-    NewKeys, OpError, PackageFailure, PackageOutcome, PlatformChoice, SignerFiles, Verification,
-    Wish, mirror,
+    NewKeys, PackageOutcome, PlatformChoice, SignerFiles, Verification, Wish, mirror,
 };
 use crate::source::Source;
-use crate::store::{MirrorStore, PresentCheck, ProviderProofs, SignerFile, StoreError};
+use crate::store::{MirrorError, MirrorStore, PresentCheck, ProviderProofs, SignerFile};
 use crate::version::{Prereleases, Version, VersionConstraints};
 
 #[derive(Debug, Clone)]
@@ -50,17 +49,17 @@ pub async fn fix_mirror(
     fetcher: &Fetcher<'_>,
     request: &FixMirrorRequest,
     found: &Verification,
-) -> Vec<OpError> {
+) -> Vec<Diagnostic> {
     let (mut failures, mut away) = (Vec::new(), BTreeMap::<ProviderAddr, Vec<PackageId>>::new());
-    failures.extend(clear(fetcher, request, found).await.err().map(OpError::Store));
+    failures.extend(clear(fetcher, request, found).await.err().map(Diagnostic::from));
     // `mirror` writes their views itself, with the keys that their registries use.
     let mut mirrored = BTreeSet::new();
     for (platforms, wishes) in to_fetch(request, found, &mut failures) {
         mirrored.extend(wishes.iter().map(|wish| wish.addr.clone()));
         let order = request.order(platforms, wishes);
         let summary = mirror(source, fetcher, &request.store, &order).await;
-        for PackageOutcome { id, error, .. } in &summary.packages {
-            if error.as_ref().is_some_and(|error| !is_refused(error)) {
+        for PackageOutcome { id, error, is_refused, .. } in &summary.packages {
+            if error.is_some() && !is_refused {
                 away.entry(id.addr.clone()).or_default().push(id.clone());
             }
         }
@@ -68,9 +67,9 @@ pub async fn fix_mirror(
         failures.extend(failed.chain(summary.failures));
     }
     mirrored.retain(|addr| !away.contains_key(addr));
-    failures.extend(delete_damaged(fetcher, request, away).await.err().map(OpError::Store));
+    failures.extend(delete_damaged(fetcher, request, away).await.err().map(Diagnostic::from));
     failures
-        .extend(write_views(fetcher, request, found, &mirrored).await.err().map(OpError::Store));
+        .extend(write_views(fetcher, request, found, &mirrored).await.err().map(Diagnostic::from));
     failures
 }
 
@@ -98,7 +97,7 @@ async fn clear(
     fetcher: &Fetcher<'_>,
     request: &FixMirrorRequest,
     found: &Verification,
-) -> Result<(), StoreError> {
+) -> Result<(), MirrorError> {
     let doomed = found.findings.iter().filter(|it| it.kind == FindingKind::Leftover);
     let doomed: Vec<_> = doomed.filter_map(|finding| finding.path.clone()).collect();
     if doomed.is_empty() {
@@ -111,21 +110,12 @@ async fn clear(
     Ok(())
 }
 
-/// Whether there is a package, but not the one that the mirror knows. People have to find out why.
-fn is_refused(error: &OpError) -> bool {
-    let OpError::Package { source, .. } = error else {
-        return false;
-    };
-    let cause = if let PackageFailure::Unproved(cause) = &**source { cause } else { source };
-    cause.exit_code() == ExitCode::Verification
-}
-
 /// Deletes those of the packages that are damaged.
 async fn delete_damaged(
     fetcher: &Fetcher<'_>,
     request: &FixMirrorRequest,
     away: BTreeMap<ProviderAddr, Vec<PackageId>>,
-) -> Result<(), StoreError> {
+) -> Result<(), MirrorError> {
     for (addr, ids) in away {
         let lock = lock_mirror(&request.store, fetcher.reporter).await?;
         let store = request.store.clone();
@@ -136,7 +126,7 @@ async fn delete_damaged(
                     deleted.push(id);
                 }
             }
-            Ok::<_, StoreError>(deleted)
+            Ok::<_, MirrorError>(deleted)
         });
         for id in deleted.await? {
             tracing::warn!(
@@ -154,7 +144,7 @@ type Fetches = BTreeMap<BTreeSet<Platform>, Vec<Wish>>;
 fn to_fetch(
     request: &FixMirrorRequest,
     found: &Verification,
-    failures: &mut Vec<OpError>,
+    failures: &mut Vec<Diagnostic>,
 ) -> Fetches {
     let wants_all = request.missing == MissingPackages::All;
     let mut proofs: BTreeMap<ProviderAddr, Option<ProviderProofs>> = BTreeMap::new();
@@ -165,7 +155,7 @@ fn to_fetch(
         };
         let proofs = proofs.entry(id.addr.clone()).or_insert_with(|| {
             let read = request.store.proofs(&id.addr);
-            read.map_err(|error| failures.push(OpError::Store(error))).ok()
+            read.map_err(|error| failures.push(error.into())).ok()
         });
         let is_wanted = proofs.as_ref().is_some_and(|proofs| {
             let is_there = finding.kind != FindingKind::Missing || finding.is_about_record();
@@ -208,7 +198,7 @@ async fn write_views(
     request: &FixMirrorRequest,
     found: &Verification,
     done: &BTreeSet<ProviderAddr>,
-) -> Result<(), StoreError> {
+) -> Result<(), MirrorError> {
     let mut providers: BTreeSet<&ProviderAddr> =
         found.findings.iter().filter_map(|it| it.subject.addr.as_ref()).collect();
     // What is in a record that cannot be read would be missing in the views.

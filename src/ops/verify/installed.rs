@@ -17,7 +17,7 @@ use futures_util::stream;
 use crate::address::{Platform, ProviderAddr};
 use crate::disk::{self, FileStamp, RootedPath};
 use crate::document::{MODULE_LOCK_NAME, PackageId, ProviderLock};
-use crate::failure::{Classify, ExitCode, with_causes};
+use crate::failure::{Classify, Diagnostic, ExitCode, with_causes};
 use crate::hash::{HashScheme, PackageHash};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::lock::hashes::{HashedPackage, Hasher};
@@ -30,8 +30,8 @@ use crate::ops::verify::lock_file::{LockUnderTest, comparable, listed};
 use crate::ops::verify::modules::verify_modules;
 use crate::ops::verify::published_hashes::hash_package;
 use crate::ops::{
-    Fetcher, Finding, FindingKind, LockSite, OpError, PackageFailure, SourcedRoot, Subject,
-    Verification, Warnings, root_requirements,
+    Fetcher, Finding, FindingKind, LockSite, PackageFailure, SourcedRoot, Subject, Verification,
+    Warnings, root_requirements,
 };
 use crate::package::{DirectoryHashError, h1_of_directory};
 use crate::store::InstallStore;
@@ -148,7 +148,7 @@ fn list(
     number: usize,
     root: &SourcedRoot<'_>,
     platforms: &BTreeSet<Platform>,
-) -> Result<Listed, OpError> {
+) -> Result<Listed, Diagnostic> {
     let site = LockSite::of_root(root.name.clone(), &root.module);
     let needed = Needed::of_root(root);
     let has_module_lock = || root.module.dir.join(MODULE_LOCK_NAME).exists();
@@ -178,7 +178,7 @@ fn list(
 }
 
 /// Reports the directories that `install` removes. Blocks.
-fn strays(store: &InstallStore) -> Result<Vec<Finding>, OpError> {
+fn strays(store: &InstallStore) -> Result<Vec<Finding>, Diagnostic> {
     let stray = |(id, dir): (Option<PackageId>, RootedPath)| {
         let reason = match id {
             Some(_) => {
@@ -240,7 +240,7 @@ fn same_files(seen: &mut Vec<(BTreeMap<String, FileStamp>, PathBuf)>, dir: PathB
 #[derive(Default)]
 struct Examined {
     findings: Vec<Finding>,
-    failure: Option<OpError>,
+    failure: Option<Diagnostic>,
     /// The checks whose lock does not have the hash of the directory, with that hash.
     unmatched: Vec<(Check, PackageHash)>,
 }
@@ -264,7 +264,7 @@ fn examined(group: Vec<Check>) -> Examined {
             let damaged = |check: &Check| check.finding(FindingKind::Damaged).got(&text);
             examined.findings.extend(group.iter().map(damaged));
         }
-        Some(Err(error)) => examined.failure = Some(OpError::Store(error.into())),
+        Some(Err(error)) => examined.failure = Some(error.into()),
     }
     examined
 }

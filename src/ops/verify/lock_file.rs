@@ -7,9 +7,11 @@ use crate::address::{Platform, Tool};
 use crate::config::RootModule;
 use crate::disk::Boundary;
 use crate::document::{HclProblem, LOCK_FILE_NAME, Locks, PackageId, ProviderLock};
+use crate::failure::Diagnostic;
 use crate::hash::PackageHash;
+use crate::ops::lock_text::{LockFileError, no_lock_file};
 use crate::ops::roots::lock_file::read_lock_file;
-use crate::ops::{Finding, FindingKind, OpError, Subject};
+use crate::ops::{Finding, FindingKind, Subject};
 
 /// The location of a lock file, and the tool whose rules apply.
 #[derive(Debug, Clone)]
@@ -49,17 +51,17 @@ pub(in crate::ops) struct LockUnderTest {
 
 impl LockUnderTest {
     /// Reads a lock file. Blocks.
-    pub(in crate::ops) fn read(site: &LockSite) -> Result<Self, OpError> {
+    pub(in crate::ops) fn read(site: &LockSite) -> Result<Self, Diagnostic> {
         if !site.path.exists() {
-            return Err(OpError::NoLockFile { path: site.path.clone() });
+            return Err(no_lock_file(&site.path));
         }
         let (locks, findings) = match read_lock_file(&site.path, site.within.as_ref(), site.tool) {
             Ok(locks) => (Some(locks), Vec::new()),
-            Err(OpError::Lock { source, .. }) => {
+            Err(LockFileError::Invalid { source, .. }) => {
                 let problems = source.problems.iter();
                 (None, problems.map(|it| refused(it, &site.path)).collect())
             }
-            Err(other) => return Err(other),
+            Err(LockFileError::Other(error)) => return Err(error),
         };
         let mut read = Self { site: site.clone(), locks, findings: Vec::new() };
         read.findings = findings.into_iter().map(|it| read.label(it)).collect();

@@ -6,10 +6,11 @@ use std::path::PathBuf;
 
 use crate::address::Platform;
 use crate::document::{PackageId, ProviderLock};
+use crate::failure::Diagnostic;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::verify::evidence::{NamedLock, invented_hashes};
 use crate::ops::verify::lock_file::LockUnderTest;
-use crate::ops::{Finding, LockSite, OpError};
+use crate::ops::{Finding, LockSite};
 use crate::store::MirrorStore;
 
 #[derive(Debug, Clone)]
@@ -34,7 +35,7 @@ pub enum MirrorPlace {
 pub(in crate::ops) struct ReadLocks {
     pub(in crate::ops) locks: Vec<LockUnderTest>,
     pub(in crate::ops) findings: Vec<Finding>,
-    pub(in crate::ops) failures: Vec<OpError>,
+    pub(in crate::ops) failures: Vec<Diagnostic>,
 }
 
 /// The locks of a package, each with its lock file.

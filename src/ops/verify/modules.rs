@@ -18,14 +18,15 @@ use futures_util::stream;
 use crate::address::{CallKey, ModuleSource};
 use crate::config::{OpenCall, RootModule, TreeModule};
 use crate::document::{LockedModule, ModuleLock, ModuleRecord, ModulesManifest};
-use crate::failure::{Classify, ExitCode, with_causes};
+use crate::failure::{Classify, Diagnostic, ExitCode, with_causes};
 use crate::ops::blocking::on_blocking_pool;
+use crate::ops::lock_text::LockFileError;
 use crate::ops::modules::binding::{gap, read_module_lock};
 use crate::ops::modules::install::start_walk;
 use crate::ops::modules::place::ModulesPlace;
 use crate::ops::results::finding::ModuleSubject;
 use crate::ops::verify::lock_file::refused;
-use crate::ops::{Action, Finding, FindingKind, ModuleLockGap, ModuleOutcome, OpError, Subject};
+use crate::ops::{Action, Finding, FindingKind, ModuleLockGap, ModuleOutcome, Subject};
 use crate::package::hash_of_module;
 use crate::secret::masked_url;
 use crate::version::ModuleVersion;
@@ -38,7 +39,7 @@ pub(in crate::ops) struct VerifiedModules {
     /// One entry for each locked call.
     pub(in crate::ops) outcomes: Vec<ModuleOutcome>,
     pub(in crate::ops) findings: Vec<Finding>,
-    pub(in crate::ops) failures: Vec<OpError>,
+    pub(in crate::ops) failures: Vec<Diagnostic>,
     /// Whether downloaded modules are installed that are not locked.
     pub(in crate::ops) has_unchecked: bool,
 }
@@ -61,17 +62,17 @@ pub(in crate::ops) async fn verify_modules(
                 verified.failures.push(error);
             }
         }
-        Err(OpError::ModuleLock { path, source }) => {
+        Err(LockFileError::Invalid { path, source, .. }) => {
             let problems = source.problems.iter();
             verified.findings.extend(problems.map(|problem| refused(problem, &path)));
         }
-        Err(error) => verified.failures.push(error),
+        Err(LockFileError::Other(error)) => verified.failures.push(error),
     }
     verified.label(name)
 }
 
 /// Checks the local calls of a root module without a module lock.
-fn verify_local_calls(root: &RootModule) -> Result<VerifiedModules, OpError> {
+fn verify_local_calls(root: &RootModule) -> Result<VerifiedModules, Diagnostic> {
     let place = ModulesPlace::of(root);
     let manifest = place.read(root.tool)?;
     if manifest.records.is_empty() {
@@ -91,7 +92,7 @@ impl VerifiedModules {
         root: &RootModule,
         lock: &ModuleLock,
         jobs: usize,
-    ) -> Result<(), OpError> {
+    ) -> Result<(), Diagnostic> {
         let place = ModulesPlace::of(root);
         let manifest = place.read(root.tool)?;
         let mut calls = Installed { root, lock, manifest: &manifest, place: &place }.walk()?;
@@ -119,7 +120,7 @@ impl VerifiedModules {
         let root = name.map(str::to_owned);
         let finding = |finding: Finding| Finding { lock: root.clone(), ..finding };
         let outcome = |outcome: ModuleOutcome| ModuleOutcome { root: root.clone(), ..outcome };
-        let failure = |error: OpError| error.in_root("verify", name);
+        let failure = |error: Diagnostic| error.in_root("verify", name);
         Self {
             findings: self.findings.into_iter().map(finding).collect(),
             outcomes: self.outcomes.into_iter().map(outcome).collect(),
@@ -140,7 +141,7 @@ struct Check<'c> {
 
 impl Check<'_> {
     /// Returns the problem, if there is one.
-    async fn find(&self) -> Result<Option<Finding>, OpError> {
+    async fn find(&self) -> Result<Option<Finding>, Diagnostic> {
         let own = self.place.dir_of(self.key);
         let Some(record) = self.record else {
             let finding = self.finding(FindingKind::Missing).at(own.unchecked());
@@ -167,7 +168,7 @@ impl Check<'_> {
         self.compare_files(record).await
     }
 
-    async fn compare_files(&self, record: &ModuleRecord) -> Result<Option<Finding>, OpError> {
+    async fn compare_files(&self, record: &ModuleRecord) -> Result<Option<Finding>, Diagnostic> {
         let directory = &self.locked.directory;
         let package = self.place.package_of(self.key, &record.dir, directory);
         let Some(package) =
@@ -192,7 +193,7 @@ impl Check<'_> {
             Err(error) if error.exit_code() == ExitCode::Verification => {
                 Ok(Some(finding(FindingKind::Damaged).got(&with_causes(&error))))
             }
-            Err(error) => Err(OpError::Store(error.into())),
+            Err(error) => Err(error.into()),
         }
     }
 
@@ -227,7 +228,7 @@ struct Calls {
     has_unlocked: bool,
     findings: Vec<Finding>,
     /// The calls that no tool can follow.
-    failures: Vec<OpError>,
+    failures: Vec<Diagnostic>,
 }
 
 impl Calls {
@@ -239,7 +240,7 @@ impl Calls {
 
 impl Installed<'_> {
     /// Follows the calls, and checks the records of local ones.
-    fn walk(&self) -> Result<Calls, OpError> {
+    fn walk(&self) -> Result<Calls, Diagnostic> {
         let mut calls = Calls::default();
         let mut walk = start_walk(self.root)?;
         walk.run(|call| {
@@ -267,7 +268,7 @@ impl Installed<'_> {
         });
         calls.findings.extend(walk.modules.iter().filter_map(|(key, it)| self.local(key, it)));
         let wrong = walk.failures.into_iter();
-        calls.failures.extend(wrong.map(|failure| OpError::ModuleCall(Box::new(failure))));
+        calls.failures.extend(wrong.map(Diagnostic::from));
         Ok(calls)
     }
 

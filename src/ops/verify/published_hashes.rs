@@ -8,14 +8,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::address::Platform;
 use crate::document::{PackageId, ProviderLock};
+use crate::failure::Diagnostic;
 use crate::hash::{HashScheme, PackageHash};
 use crate::ops::lock::hashes::{HashedPackage, Hasher};
 use crate::ops::packages::pipeline::Slot;
+use crate::ops::results::outcome::package_error;
 use crate::ops::verify::lock_file::{comparable, listed};
 use crate::ops::verify::locks_read::LocksOf;
-use crate::ops::{
-    Action, Fetcher, Finding, FindingKind, OpError, PackageFailure, PackageOutcome, Subject,
-};
+use crate::ops::{Action, Fetcher, Finding, FindingKind, PackageFailure, PackageOutcome, Subject};
 use crate::package::Expectation;
 use crate::source::PackageMeta;
 
@@ -36,7 +36,7 @@ impl LockedRelease<'_> {
         &self,
         hasher: Hasher<'_>,
         slot: &Slot,
-    ) -> Result<Vec<Finding>, Vec<OpError>> {
+    ) -> Result<Vec<Finding>, Vec<Diagnostic>> {
         let Some(first) = self.requested.first() else {
             return Ok(Vec::new());
         };
@@ -95,7 +95,7 @@ struct Search<'s> {
     published: BTreeSet<PackageHash>,
     /// Those whose platform is known.
     by_platform: BTreeMap<Platform, BTreeSet<PackageHash>>,
-    failures: Vec<OpError>,
+    failures: Vec<Diagnostic>,
 }
 
 impl Search<'_> {
@@ -168,7 +168,7 @@ impl Search<'_> {
     }
 
     fn note_failure(&mut self, id: &PackageId, result: Result<(), PackageFailure>) {
-        self.failures.extend(result.err().map(|it| OpError::of_package("verify", id, it)));
+        self.failures.extend(result.err().map(|it| package_error("verify", id, it)));
     }
 
     /// The hashes of `lock` whose package is not found yet. The tools ignore other schemes, and

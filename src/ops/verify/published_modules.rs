@@ -6,13 +6,12 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use crate::failure::with_causes;
+use crate::failure::Diagnostic;
 use crate::ops::lock::modules::{LockedTree, ModuleLocker};
 use crate::ops::verify::modules::VerifiedModules;
 use crate::ops::{
     Action, Effect, Fetcher, Finding, FindingKind, Kinds, LockTreeRequest, LockedVersions,
-    MissingPlatformPolicy, ModuleInstallError, ModuleOutcome, ModuleSubject, OpError,
-    SilentReporter, SourcedRoot, Subject,
+    MissingPlatformPolicy, ModuleOutcome, ModuleSubject, SilentReporter, SourcedRoot, Subject,
 };
 
 /// Verifies the module lock of each root module.
@@ -58,13 +57,13 @@ fn add_tree(verified: &mut VerifiedModules, tree: LockedTree) {
     // `lock` keeps the entries of calls that it cannot evaluate, without comparing them.
     let unknown: Vec<String> = tree.walk.failures.iter().map(|it| format!("{}.", it.key)).collect();
     let failures = tree.walk.failures.into_iter();
-    verified.failures.extend(failures.map(|failure| OpError::ModuleCall(Box::new(failure))));
+    verified.failures.extend(failures.map(Diagnostic::from));
     for mut outcome in tree.outcomes {
         let key = format!("{}.", outcome.key);
         if unknown.iter().any(|above| key.starts_with(above)) {
             continue;
         }
-        let finding = finding(&outcome);
+        let finding = finding(&outcome, tree.mismatches.get(&outcome.key));
         if finding.is_some() {
             outcome.error = None;
         }
@@ -75,15 +74,13 @@ fn add_tree(verified: &mut VerifiedModules, tree: LockedTree) {
     }
 }
 
-fn finding(outcome: &ModuleOutcome) -> Option<Finding> {
+fn finding(outcome: &ModuleOutcome, mismatch: Option<&String>) -> Option<Finding> {
     let ModuleOutcome { key, source, version, .. } = outcome;
     let module =
         ModuleSubject { key: key.clone(), source: source.clone(), version: version.clone() };
     let new = |kind| Finding::new(kind, Subject { module: Some(module), ..Subject::default() });
-    if let Some(OpError::Module { source, .. }) = &outcome.error
-        && let ModuleInstallError::LockMismatch(mismatch) = &**source
-    {
-        return Some(new(FindingKind::UnpublishedHash).because(with_causes(&**mismatch)));
+    if let Some(mismatch) = mismatch {
+        return Some(new(FindingKind::UnpublishedHash).because(mismatch));
     }
     if outcome.action == Action::WouldLock {
         let explanation = "the module lock has no complete entry that matches the call";

@@ -8,10 +8,11 @@ use std::time::Duration;
 use provender::address::{ProviderAddr, Tool};
 use provender::config::{Environment, RootModule, ToolChoice};
 use provender::document::Locks;
+use provender::failure::Diagnostic;
 use provender::http::{Client, ClientOptions, RetryPolicy};
 use provender::ops::{
-    Fetcher, InstallTreeRequest, Kinds, LockMode, ModuleOrigins, OpError, PackageSizes,
-    SeenSigners, SignaturePolicy, SilentReporter, SourcedRoot, Summary, install_tree,
+    Fetcher, InstallTreeRequest, Kinds, LockMode, ModuleOrigins, PackageSizes, SeenSigners,
+    SignaturePolicy, SilentReporter, SourcedRoot, Summary, install_tree,
 };
 use provender::package::{Enforcement, ExpiredKeys};
 use provender::source::Source;
@@ -32,7 +33,7 @@ pub(super) struct Wanted<'w> {
 pub(super) struct Installed {
     root: tempfile::TempDir,
     provider: ProviderAddr,
-    pub(super) result: Result<Summary, OpError>,
+    pub(super) result: Result<Summary, Diagnostic>,
 }
 
 /// A client that trusts `server`, if there is one.
@@ -98,7 +99,7 @@ pub(super) async fn install_root(
     fetcher: &Fetcher<'_>,
     platform: &str,
     kinds: Kinds,
-) -> Result<Summary, OpError> {
+) -> Result<Summary, Diagnostic> {
     let overridden = BTreeMap::new();
     let plugin_cache = None;
     let root =

@@ -270,7 +270,7 @@ fn compare(got: &Got, expected: &Value, with_requests: bool) -> Result<(), Strin
         }
     } else {
         same(&module.action, &Action::Failed)?;
-        let code = module.error.as_ref().map(provender::failure::Classify::exit_code);
+        let code = module.error.as_ref().map(provender::failure::Diagnostic::exit_code);
         let is_missing = expected["error"].as_str().is_some_and(|it| NOT_FOUND.contains(&it));
         same(&(code == Some(provender::failure::ExitCode::NotFound)), &is_missing)
             .or_else(|it| if expected["error"] == "subdir_missing" { Ok(()) } else { Err(it) })

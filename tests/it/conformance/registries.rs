@@ -11,10 +11,10 @@ use std::path::Path;
 use provender::address::Tool;
 use provender::config::{Environment, RootModule, ToolChoice};
 use provender::document::{FileNames, Locks, Verdict};
-use provender::failure::{Classify, ExitCode};
+use provender::failure::{Diagnostic, ExitCode};
 use provender::ops::{
-    Fetcher, Kinds, ModuleOrigins, OpError, PackageSizes, SeenSigners, SignaturePolicy,
-    SilentReporter, Summary,
+    Fetcher, Kinds, ModuleOrigins, PackageSizes, SeenSigners, SignaturePolicy, SilentReporter,
+    Summary,
 };
 use provender::package::{Enforcement, ExpiredKeys, Revocations};
 use provender::source::{OriginRules, OriginSource};
@@ -74,7 +74,7 @@ const CODES: [(&str, u8); 33] = [
 
 /// What an installation led to.
 struct Installed {
-    summary: Result<Summary, OpError>,
+    summary: Result<Summary, Diagnostic>,
     lock_file: Option<String>,
     /// What is in `.terraform/providers`; directories without files end in a slash.
     providers: Vec<String>,
@@ -129,7 +129,7 @@ fn install(case: &Value, server: &TestServer) -> Installed {
     }
 }
 
-async fn run(case: &Value, server: &TestServer, dir: &Path) -> Result<Summary, OpError> {
+async fn run(case: &Value, server: &TestServer, dir: &Path) -> Result<Summary, Diagnostic> {
     let clients = Clients::of(server).with_retries_of(case);
     let rules = OriginRules {
         tool: Tool::Terraform,

@@ -8,7 +8,7 @@ use provender::commands::manual::{Section, sections};
 use provender::document::{PackageId, PackageIdentity, Verdict};
 use provender::failure::ExitCode;
 use provender::ops::{
-    Action, CacheFinding, OpError, PackageFailure, PackageOutcome, SignatureDemand, Summary,
+    Action, CacheFinding, PackageFailure, PackageOutcome, SignatureDemand, Summary,
 };
 use provender::store::{CacheContents, CacheDamage, CachedModule, ModuleKey};
 use provender::ui::{CacheReport, JsonReport, VersionRow};
@@ -98,11 +98,7 @@ fn cache_report() -> JsonReport {
 #[test]
 fn every_member_and_word_of_the_json_document_is_in_the_manual() {
     let id = package();
-    let failure = OpError::NoListedPlatforms {
-        addr: id.addr.clone(),
-        version: id.version.clone(),
-        is_offered: true,
-    };
+    let failure = ExitCode::NotFound.error("no platforms are listed").hint("name them");
     let verdict = Verdict::Checksum;
     let summary = Summary {
         packages: vec![

@@ -18,6 +18,7 @@ use tracing::Instrument;
 use crate::address::ProviderAddr;
 use crate::disk::TreeFile;
 use crate::document::{KnownSigners, PackageId, Verdict, withheld_sentences};
+use crate::failure::Diagnostic;
 use crate::hash::HashScheme;
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::results::verification::Known;
@@ -27,8 +28,8 @@ use crate::ops::verify::mirror::facts::{AllFacts, KnownArchives, Question, facts
 use crate::ops::verify::mirror::modules::{VerifiedModules, verify_modules};
 use crate::ops::verify::mirror::state::ProviderState;
 use crate::ops::{
-    Action, Authority, Finding, FindingKind, MirrorDepth, OpError, Reporter, SignaturePolicy,
-    Subject, Verification,
+    Action, Authority, Finding, FindingKind, MirrorDepth, Reporter, SignaturePolicy, Subject,
+    Verification,
 };
 use crate::package::{ExpiredKeys, Signer};
 use crate::store::{MirrorStore, MirroredProvider};
@@ -45,23 +46,44 @@ pub struct VerifyMirrorRequest {
     pub known: KnownArchives,
 }
 
+/// Why a mirror cannot be verified at all.
+#[derive(Debug)]
+pub enum VerifyMirrorError {
+    /// The directory has nothing of a mirror, perhaps because a run is just starting to fill it.
+    NoMirror(Diagnostic),
+    Other(Diagnostic),
+}
+
+impl From<Diagnostic> for VerifyMirrorError {
+    fn from(error: Diagnostic) -> Self {
+        Self::Other(error)
+    }
+}
+
+impl From<VerifyMirrorError> for Diagnostic {
+    fn from(error: VerifyMirrorError) -> Self {
+        let (VerifyMirrorError::NoMirror(error) | VerifyMirrorError::Other(error)) = error;
+        error
+    }
+}
+
 /// Compares everything in a mirror with the mirror's documents.
 pub async fn verify_mirror(
     request: &VerifyMirrorRequest,
     reporter: &dyn Reporter,
-) -> Result<Verification, OpError> {
+) -> Result<Verification, VerifyMirrorError> {
     let store = request.store.clone();
-    let (inventory, unreadable) = on_blocking_pool(move || store.readable_inventory()).await?;
+    let listed = on_blocking_pool(move || store.readable_inventory()).await;
+    let (inventory, unreadable) = listed.map_err(Diagnostic::from)?;
     let modules = verify_modules(&request.store, request.depth, request.jobs).await;
     let has_modules = |it: &VerifiedModules| {
         !it.outcomes.is_empty() || !it.findings.is_empty() || !it.failures.is_empty()
     };
     let may_be_mirror = !unreadable.is_empty() || modules.as_ref().map_or(true, has_modules);
     if inventory.is_empty() && !may_be_mirror {
-        let dir = request.store.root();
-        return Err(OpError::NoMirror { whole: inventory.whole(&dir), dir });
+        return Err(VerifyMirrorError::NoMirror(inventory.no_mirror(&request.store.root())));
     }
-    let mut failures: Vec<OpError> = unreadable.into_iter().map(OpError::from).collect();
+    let mut failures: Vec<Diagnostic> = unreadable.into_iter().map(Diagnostic::from).collect();
     let tree = request.store.tree();
     let stray =
         |path: &PathBuf| Finding::new(FindingKind::Stray, Subject::default()).at(&tree.place(path));
@@ -112,7 +134,7 @@ pub async fn verify_mirror(
 struct VerifiedProvider {
     looked_at: Vec<(PackageId, Known)>,
     findings: Vec<Finding>,
-    failures: Vec<OpError>,
+    failures: Vec<Diagnostic>,
     /// Packages that cannot be read, or whose documents cannot.
     unread: BTreeSet<PackageId>,
     /// Signers that are only known from the mirror itself.
@@ -144,7 +166,7 @@ async fn verify_provider(
 impl VerifiedProvider {
     fn of(mut state: ProviderState, hashed: AllFacts, signatures: SignaturePolicy) -> Self {
         let (mut failures, mut unread) = (hashed.failures, hashed.unread);
-        failures.extend(std::mem::take(&mut state.failures).into_iter().map(OpError::Store));
+        failures.extend(std::mem::take(&mut state.failures).into_iter().map(Diagnostic::from));
         unread.extend(unread_packages(&state));
         let checks = Checks::new(&state, &hashed.facts);
         let mut findings = checks.findings();

@@ -12,11 +12,12 @@ use tokio::sync::Semaphore;
 
 use crate::disk::{self, FileStamp, TreeFile};
 use crate::document::PackageId;
-use crate::failure::{Classify, ExitCode, with_causes};
+use crate::failure::{Classify, Diagnostic, ExitCode, with_causes};
 use crate::hash::{PackageHash, Sha256Digest};
+use crate::ops::PackageFailure;
 use crate::ops::blocking::on_blocking_pool;
+use crate::ops::results::outcome::package_error;
 use crate::ops::spans::package_span;
-use crate::ops::{OpError, PackageFailure};
 use crate::package::{ArchiveError, DirectoryHashError, PackageContents, h1_of_directory, inspect};
 
 /// What an earlier look at the same mirror has computed. It holds as long as a file does not change.
@@ -53,7 +54,7 @@ pub(in crate::ops) struct Facts {
 #[derive(Debug, Default)]
 pub(in crate::ops) struct AllFacts {
     pub(in crate::ops) facts: BTreeMap<PackageId, Facts>,
-    pub(in crate::ops) failures: Vec<OpError>,
+    pub(in crate::ops) failures: Vec<Diagnostic>,
     /// The packages that could not be read.
     pub(in crate::ops) unread: BTreeSet<PackageId>,
 }
@@ -85,7 +86,7 @@ pub(in crate::ops) async fn facts_of(
         match answer {
             Ok(facts) => all.facts.entry(id).or_default().add(facts),
             Err(failure) => {
-                let failure = OpError::of_package("verify", &id, failure);
+                let failure = package_error("verify", &id, failure);
                 all.failures.push(failure);
                 all.unread.insert(id);
             }

@@ -21,7 +21,7 @@ use parking_lot::{Mutex, MutexGuard};
 use crate::address::Platform;
 use crate::disk::{self, RootedPath, TempDir};
 use crate::document::{OfferedVersion, PackageId, ProviderLock, Verdict};
-use crate::failure::{Classify, ExitCode, with_causes};
+use crate::failure::{Classify, Diagnostic, ExitCode, with_causes};
 use crate::hash::{HashScheme, PackageHash};
 use crate::http::Memo;
 use crate::ops::blocking::on_blocking_pool;
@@ -34,7 +34,7 @@ use crate::ops::verify::lock_file::{LockUnderTest, comparable, listed};
 use crate::ops::verify::locks_read::{LocksOf, ReadLocks};
 use crate::ops::verify::mirror::locked_modules::missing_modules;
 use crate::ops::{
-    Action, Fetcher, Finding, FindingKind, MirrorPlace, OpError, PackageFailure, PackageOutcome,
+    Action, Fetcher, Finding, FindingKind, MirrorPlace, PackageFailure, PackageOutcome,
     Verification, VerifyLocksRequest,
 };
 use crate::package::{PackageContents, UnpackedPackage, inspect};
@@ -84,7 +84,7 @@ pub async fn verify_mirrored(
 pub(in crate::ops) struct Account {
     pub(in crate::ops) looked_at: BTreeMap<PackageId, Known>,
     pub(in crate::ops) findings: Vec<Finding>,
-    pub(in crate::ops) failures: Vec<OpError>,
+    pub(in crate::ops) failures: Vec<Diagnostic>,
 }
 
 struct Run<'a> {
@@ -366,17 +366,15 @@ pub(in crate::ops) fn kind_of(failure: &PackageFailure) -> FindingKind {
         | PackageFailure::Unpacked(_)
         | PackageFailure::DirectoryHash(_) => FindingKind::Damaged,
         PackageFailure::Unsigned(_) => FindingKind::Unsigned,
-        PackageFailure::ExpiredKey { .. } => FindingKind::ExpiredKey,
-        PackageFailure::ChangedKey { .. } => FindingKind::ChangedKey,
-        PackageFailure::RevokedKey { .. } => FindingKind::BadSignature,
-        PackageFailure::Unproved(source) => kind_of(source),
+        PackageFailure::ExpiredKey(_) => FindingKind::ExpiredKey,
+        PackageFailure::ChangedKey(_) => FindingKind::ChangedKey,
+        PackageFailure::RevokedKey(_) => FindingKind::BadSignature,
         PackageFailure::Source(_)
         | PackageFailure::Download(_)
-        | PackageFailure::NotListed { .. }
-        | PackageFailure::Authentication(_)
-        | PackageFailure::LockMismatch { .. }
+        | PackageFailure::LockMismatch(_)
+        | PackageFailure::OtherArchive(_)
         | PackageFailure::Disk(_)
-        | PackageFailure::Store(_) => FindingKind::Mismatch,
+        | PackageFailure::Other(_) => FindingKind::Mismatch,
     }
 }
 
@@ -398,7 +396,7 @@ fn of_directory(id: PackageId, path: PathBuf) -> Result<Examined, PackageFailure
             let hashes = Hashes::Directory(package.h1().clone());
             Ok(Examined::Hashes(hashes, Known::default()))
         }
-        Err(error) => wrong_or_failed(error.into()),
+        Err(error) => wrong_or_failed(PackageFailure::Unpacked(error.into())),
     }
 }
 

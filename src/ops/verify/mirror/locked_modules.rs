@@ -5,8 +5,9 @@ use std::path::Path;
 
 use crate::address::{ModuleSource, PackagePlace};
 use crate::document::{LockedModule, MODULE_LOCK_NAME, ModuleEvidence};
+use crate::failure::Diagnostic;
+use crate::ops::LockSite;
 use crate::ops::modules::binding::module_lock_in;
-use crate::ops::{LockSite, OpError};
 use crate::store::ModuleMirror;
 
 /// A warning about the module lock beside a lock file; `None` if the mirror has all of its modules,
@@ -14,7 +15,7 @@ use crate::store::ModuleMirror;
 pub(in crate::ops) fn missing_modules(
     mirror: &ModuleMirror,
     site: &LockSite,
-) -> Result<Option<String>, OpError> {
+) -> Result<Option<String>, Diagnostic> {
     let dirs = [mirror.registry_dir(), mirror.repositories_dir(), mirror.archives_dir()];
     let dir = site.path.parent().unwrap_or(Path::new(""));
     let has_modules = || dirs.iter().any(|dir| mirror.has_files_in(dir));

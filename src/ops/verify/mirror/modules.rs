@@ -10,13 +10,13 @@ use tracing::{Instrument, Span};
 use crate::address::{ModuleAddr, PackagePlace};
 use crate::disk;
 use crate::document::{KeptFile, ModuleEvidence, withheld_sentences};
-use crate::failure::with_causes;
+use crate::failure::{Diagnostic, ResultExt, with_causes};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::module_mirror::{FarSideState, check_far_side};
 use crate::ops::spans::labelled_span;
-use crate::ops::{Action, Finding, FindingKind, MirrorDepth, ModuleOutcome, OpError, Subject};
+use crate::ops::{Action, Finding, FindingKind, MirrorDepth, ModuleOutcome, Subject};
 use crate::source::{GitProgram, RepositoryFault, ServedRepository};
-use crate::store::{MirrorStore, ModuleInventory, ModuleMirror, StoreError, download_answer};
+use crate::store::{MirrorError, MirrorStore, ModuleInventory, ModuleMirror, download_answer};
 use crate::version::ModuleVersion;
 
 /// The results for the modules of a mirror.
@@ -26,7 +26,7 @@ pub(in crate::ops) struct VerifiedModules {
     pub(in crate::ops) outcomes: Vec<ModuleOutcome>,
     pub(in crate::ops) findings: Vec<Finding>,
     /// Errors that prevented a check.
-    pub(in crate::ops) failures: Vec<OpError>,
+    pub(in crate::ops) failures: Vec<Diagnostic>,
     /// Where the files in `client` send the tools, and which versions are denied.
     pub(in crate::ops) notes: Vec<String>,
 }
@@ -50,7 +50,7 @@ impl VerifiedModules {
         }));
     }
 
-    fn take_far_side(&mut self, checked: Result<FarSideState, StoreError>) {
+    fn take_far_side(&mut self, checked: Result<FarSideState, MirrorError>) {
         match checked {
             Ok(state) => {
                 self.notes.extend(state.notes);
@@ -83,12 +83,12 @@ pub(in crate::ops) async fn verify_modules(
     store: &MirrorStore,
     depth: MirrorDepth,
     jobs: usize,
-) -> Result<VerifiedModules, OpError> {
+) -> Result<VerifiedModules, Diagnostic> {
     let read = store.clone();
     let (inventory, far_side) = on_blocking_pool(move || {
         let inventory = read.module_inventory()?;
         let far_side = check_far_side(&read, &inventory);
-        Ok::<_, StoreError>((inventory, far_side))
+        Ok::<_, MirrorError>((inventory, far_side))
     })
     .await?;
     let (mut verified, mirror) = (VerifiedModules::default(), store.modules());
@@ -123,7 +123,7 @@ enum Check {
     Repository(PackagePlace, PathBuf),
 }
 
-type Checked = (String, Option<ModuleVersion>, Result<Vec<Finding>, OpError>);
+type Checked = (String, Option<ModuleVersion>, Result<Vec<Finding>, Diagnostic>);
 
 fn checks(inventory: &ModuleInventory) -> Vec<Check> {
     let modules = inventory.modules.iter().cloned();
@@ -267,13 +267,11 @@ async fn of_repository(
     mirror: &ModuleMirror,
     dir: &Path,
     depth: MirrorDepth,
-) -> Result<Vec<Finding>, OpError> {
+) -> Result<Vec<Finding>, Diagnostic> {
     let served = ServedRepository::new(mirror.tree(), dir);
     let faults = GitProgram::default().examine(&served, depth == MirrorDepth::Contents).await;
-    let faults = faults.map_err(|source| OpError::ModuleMirror {
-        label: format!("`{}`", mirror.place(dir).display()),
-        source: Box::new(source.into()),
-    })?;
+    let faults =
+        faults.with_context(|| format!("cannot mirror `{}`", mirror.place(dir).display()))?;
     let finding = |kind, path: &Path| finding(kind, &mirror.place(path));
     let findings = faults.into_iter().map(|fault| match fault {
         RepositoryFault::Damaged(words) => finding(FindingKind::Damaged, dir).because(words),
@@ -293,6 +291,6 @@ fn without_evidence(path: &Path) -> Finding {
     finding(FindingKind::Incomparable, path).because("there is no evidence for it")
 }
 
-fn unreadable(path: &Path, error: &StoreError) -> Finding {
+fn unreadable(path: &Path, error: &MirrorError) -> Finding {
     finding(FindingKind::Unreadable, path).got(&with_causes(error))
 }

@@ -14,8 +14,8 @@ use crate::ops::verify::mirror::proof::problem;
 use crate::ops::{Finding, FindingKind, Subject};
 use crate::package::Signer;
 use crate::store::{
-    MirrorLayout, MirrorStore, MirroredProvider, ProofRules, ProvedDocument, ProviderProofs,
-    ReadRecords, StoreError, WithheldVersions,
+    MirrorError, MirrorLayout, MirrorStore, MirroredProvider, ProofRules, ProvedDocument,
+    ProviderProofs, ReadRecords, WithheldVersions,
 };
 use crate::version::Version;
 
@@ -49,7 +49,7 @@ pub(in crate::ops) struct ProviderState {
     /// Problems of invalid documents, and of records that prove nothing.
     pub(in crate::ops) findings: Vec<Finding>,
     /// Errors from reading documents.
-    pub(in crate::ops) failures: Vec<StoreError>,
+    pub(in crate::ops) failures: Vec<MirrorError>,
     /// The versions of the documents that could not be read.
     pub(in crate::ops) unread: BTreeSet<Version>,
 }
@@ -156,8 +156,8 @@ impl ProviderState {
     }
 
     /// An invalid document is a problem of the mirror. One that cannot be read is an error.
-    fn fail(&mut self, subject: Subject, error: StoreError) {
-        let StoreError::Document { path, source } = error else {
+    fn fail(&mut self, subject: Subject, error: MirrorError) {
+        let MirrorError::Document { path, source } = error else {
             self.failures.push(error);
             self.unread.extend(subject.version);
             return;

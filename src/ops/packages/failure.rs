@@ -1,0 +1,110 @@
+//! The failures of a provider package that decide what happens next.
+
+use crate::disk::DiskError;
+use crate::failure::{Classification, Classify, Diagnostic, ExitCode};
+use crate::http::HttpError;
+use crate::ops::SignatureDemand;
+use crate::package::{ArchiveError, DirectoryHashError, Mismatch};
+use crate::source::SourceError;
+use crate::store::CacheError;
+
+/// Why a provider package could not be obtained, verified or stored.
+#[derive(Debug, thiserror::Error)]
+pub enum PackageFailure {
+    #[error(transparent)]
+    Source(#[from] SourceError),
+    #[error("cannot download the package")]
+    Download(#[from] HttpError),
+    #[error(transparent)]
+    Archive(#[from] ArchiveError),
+    #[error(transparent)]
+    DirectoryHash(#[from] DirectoryHashError),
+    #[error("the package is not signed, and {0}")]
+    Unsigned(SignatureDemand),
+    /// The directory of an unpacked package is invalid.
+    #[error(transparent)]
+    Unpacked(Diagnostic),
+    /// The signing key is not one of the provider's known keys.
+    #[error(transparent)]
+    ChangedKey(Diagnostic),
+    #[error(transparent)]
+    RevokedKey(Diagnostic),
+    #[error(transparent)]
+    ExpiredKey(Diagnostic),
+    /// The lock file of one root module has other hashes.
+    #[error(transparent)]
+    LockMismatch(Diagnostic),
+    /// The destination has another archive under the package's name.
+    #[error(transparent)]
+    OtherArchive(Diagnostic),
+    /// A local file or directory cannot be read or written.
+    #[error(transparent)]
+    Disk(Diagnostic),
+    #[error(transparent)]
+    Other(#[from] Diagnostic),
+}
+
+impl PackageFailure {
+    /// Whether the failure may be temporary, so that another run can resume the download.
+    pub(in crate::ops) fn may_pass(&self) -> bool {
+        let is_flood = matches!(self, Self::Download(HttpError::TooLarge { .. }));
+        let is_remote =
+            matches!(self, Self::Download(error) if error.exit_code() == ExitCode::Remote);
+        is_remote && !is_flood
+    }
+
+    /// Whether a local file or directory could not be read or written.
+    pub(in crate::ops) fn is_about_disk(&self) -> bool {
+        matches!(self, Self::Disk(_) | Self::Download(HttpError::Disk(_)))
+    }
+
+    /// Whether the package or its source is at fault, so that everyone who needs it on this machine
+    /// would fail too.
+    pub(in crate::ops) fn is_about_package(&self) -> bool {
+        let is_local = matches!(
+            self,
+            Self::Archive(ArchiveError::Write { .. })
+                | Self::DirectoryHash(_)
+                | Self::LockMismatch(_)
+        );
+        !is_local && !self.is_about_disk()
+    }
+}
+
+impl From<DiskError> for PackageFailure {
+    fn from(error: DiskError) -> Self {
+        Self::Disk(error.into())
+    }
+}
+
+impl From<Mismatch> for PackageFailure {
+    fn from(error: Mismatch) -> Self {
+        Self::Other(error.into())
+    }
+}
+
+impl From<CacheError> for PackageFailure {
+    fn from(error: CacheError) -> Self {
+        if error.is_about_disk() { Self::Disk(error.into()) } else { Self::Other(error.into()) }
+    }
+}
+
+impl Classify for PackageFailure {
+    fn classify(&self) -> Classification {
+        match self {
+            Self::Source(error) => error.classify(),
+            Self::Download(error) => error.classify(),
+            Self::Archive(error) => error.classify(),
+            Self::DirectoryHash(error) => error.classify(),
+            Self::Unsigned(demand) => ExitCode::Verification.hint(demand.hint()),
+            Self::Unpacked(error)
+            | Self::ChangedKey(error)
+            | Self::RevokedKey(error)
+            | Self::ExpiredKey(error)
+            | Self::LockMismatch(error)
+            | Self::OtherArchive(error)
+            | Self::Disk(error)
+            | Self::Other(error) => error.classify(),
+        }
+    }
+}
