@@ -134,7 +134,7 @@ impl Archives {
                 platform: "linux_amd64".parse().expect("it is one"),
             };
             let path = layout.archive(&id);
-            fs::write(&path.unchecked(), archive).expect("it can be written");
+            fs::write(path.unchecked(), archive).expect("it can be written");
             let contents = inspect(path.unchecked(), "net").expect("it is a package");
             let hashes = [contents.h1_zip, PackageHash::zh(Sha256Digest::of(archive))];
             let mut document = VersionDocument::default();

@@ -300,6 +300,16 @@ mod tests {
     }
 
     #[test]
+    fn nothing_is_copied_through_a_link() {
+        let [from, root, outside] = [(); 3].map(|()| tempfile::tempdir().unwrap());
+        fs::write(from.path().join("file"), "").unwrap();
+        symlink(outside.path(), root.path().join("link")).unwrap();
+        let to = RootedPath::new(root.path()).join("link");
+        copy_tree(from.path(), &to, CopyOptions::REFLINKED).unwrap_err();
+        assert_eq!(fs::read_dir(outside.path()).unwrap().count(), 0);
+    }
+
+    #[test]
     fn edit_of_a_placed_tree_does_not_reach_its_origin() {
         let root = tempfile::tempdir().unwrap();
         let [from, to] = ["from", "to"].map(|name| root.path().join(name));

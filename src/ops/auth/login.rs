@@ -191,7 +191,7 @@ impl Login<'_> {
                     }
                 }
                 Err(error) => {
-                    tracing::warn!("the token will be stored without a check by `{host}`: {error}")
+                    tracing::warn!("the token will be stored without a check by `{host}`: {error}");
                 }
             }
         }

@@ -87,11 +87,11 @@ pub async fn plan_mirror(
     summary.sort();
     let open = summary.packages.iter_mut().filter(|it| it.action == Action::WouldFetch);
     let sizes = stream::iter(open.take(MOST_SIZES));
-    let sized = sizes.for_each_concurrent(request.jobs, |package| {
+    let requests = sizes.for_each_concurrent(request.jobs, |package| {
         let span = package_span(&package.id);
         add_size(package, source, fetcher).instrument(span)
     });
-    sized.await;
+    requests.await;
     summary
 }
 
@@ -596,7 +596,7 @@ impl Run<'_> {
                 Err(error) => Err(error),
             };
             match current {
-                Ok(Some(left_out)) => self.tell_left_out(&addr, left_out),
+                Ok(Some(left_out)) => Self::tell_left_out(&addr, left_out),
                 Ok(None) => outdated.push(addr),
                 Err(error) => summary.failures.push(OpError::Store(error)),
             }
@@ -619,11 +619,11 @@ impl Run<'_> {
     async fn complete_views_of(&self, addr: &ProviderAddr) -> Result<(), StoreError> {
         let (_turn, lock) = self.lock().await?;
         let left_out = self.write_views(lock, addr).await?;
-        self.tell_left_out(addr, left_out);
+        Self::tell_left_out(addr, left_out);
         Ok(())
     }
 
-    fn tell_left_out(&self, addr: &ProviderAddr, left_out: usize) {
+    fn tell_left_out(addr: &ProviderAddr, left_out: usize) {
         if left_out > 0 {
             tracing::warn!(
                 "clients do not see all packages of `{addr}` in the mirror, because nothing proves {left_out} of them; see `provender verify --mirror`"

@@ -46,7 +46,7 @@ impl CachedModules {
             cache.mend_latest(key, &placed).unwrap_or_else(log_it);
             Ok(Some(placed))
         });
-        self.usable(placed.await).flatten()
+        Self::usable(placed.await).flatten()
     }
 
     /// Like [`Self::recall`], but for the package that the source points to now, if that is known
@@ -71,7 +71,7 @@ impl CachedModules {
             }
             Ok(placed)
         });
-        self.usable(placed.await).flatten()
+        Self::usable(placed.await).flatten()
     }
 
     /// Adds a fetched package to the cache. Its files are in `tree`.
@@ -87,10 +87,10 @@ impl CachedModules {
         let (key, source) = (origin.key(), origin.redacted());
         let (identity, tree) = (identity.clone(), tree.to_owned());
         let kept = on_blocking_pool(move || cache.put(key, &source, &identity, &tree));
-        self.usable(kept.await);
+        Self::usable(kept.await);
     }
 
-    fn usable<T>(&self, result: Result<T, StoreError>) -> Option<T> {
+    fn usable<T>(result: Result<T, StoreError>) -> Option<T> {
         // All errors of this part of the cache are disk errors.
         usable(result).ok().flatten()
     }
