@@ -190,7 +190,7 @@ impl Login<'_> {
                     }
                 }
                 Err(error) => {
-                    tracing::warn!("the token will be stored without a check by `{host}`: {error}")
+                    tracing::warn!("the token will be stored without a check by `{host}`: {error}");
                 }
             }
         }
