@@ -6,6 +6,7 @@
 
 mod diagnostic;
 mod hint;
+mod source_text;
 
 use std::error::Error;
 use std::fmt;
@@ -14,6 +15,7 @@ use std::sync::Arc;
 pub use diagnostic::{Citation, Diagnostic, Location, ResultExt, Scope};
 pub(crate) use hint::hint;
 pub use hint::{CommandLine, Hint, RootOption};
+pub use source_text::{Position, Snippet, SourceText};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum ExitCode {
@@ -185,21 +187,32 @@ impl<E: Classify> Classify for Arc<E> {
 /// All problems in one place, such as a file, as the cause of an error. In reports, each problem
 /// gets its own line.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Problems(Vec<String>);
+pub struct Problems(Vec<Problem>);
+
+/// One of [`Problems`].
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Problem {
+    pub message: String,
+    /// The line to show below the message, if any.
+    pub snippet: Option<Snippet>,
+}
 
 impl Problems {
     pub fn of(problems: &[impl ToString]) -> Self {
-        Self(problems.iter().map(ToString::to_string).collect())
+        problems.iter().map(|problem| (problem.to_string(), None)).collect()
     }
+}
 
-    pub fn messages(&self) -> &[String] {
-        &self.0
+impl FromIterator<(String, Option<Snippet>)> for Problems {
+    fn from_iter<I: IntoIterator<Item = (String, Option<Snippet>)>>(problems: I) -> Self {
+        Self(problems.into_iter().map(|(message, snippet)| Problem { message, snippet }).collect())
     }
 }
 
 impl fmt::Display for Problems {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0.join("; "))
+        let messages: Vec<&str> = self.0.iter().map(|problem| &*problem.message).collect();
+        f.write_str(&messages.join("; "))
     }
 }
 

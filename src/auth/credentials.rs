@@ -6,11 +6,12 @@ use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use super::helper::{CredentialsHelper, HelperError};
+use super::helper::CredentialsHelper;
 use super::token_variable::host_of;
 use crate::address::Hostname;
 use crate::config::cli_config::Place;
 use crate::config::{CliConfig, Environment};
+use crate::failure::Diagnostic;
 use crate::http::Memo;
 use crate::secret::Secret;
 
@@ -133,7 +134,7 @@ impl Credentials {
     pub async fn from_helper(
         &self,
         host: &Hostname,
-    ) -> Result<Option<HostCredentials>, HelperError> {
+    ) -> Result<Option<HostCredentials>, Diagnostic> {
         let Some(helper) = &self.helper else {
             return Ok(None);
         };
@@ -179,7 +180,7 @@ mod tests {
 
     use super::*;
     use crate::config::cli_config::CredentialsEntry;
-    use crate::document::hcl1::Position;
+    use crate::failure::Position;
 
     fn environment(variables: &[(&str, &str)]) -> Environment {
         variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()

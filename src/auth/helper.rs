@@ -8,7 +8,6 @@
 //! | a token in its error messages | masked |
 
 use std::path::PathBuf;
-use std::process::ExitStatus;
 
 use super::helper_search::find;
 use super::program::run;
@@ -16,7 +15,7 @@ use crate::address::Hostname;
 use crate::config::cli_config::HelperSetting;
 use crate::document::CredentialsResponse;
 use crate::document::oauth::clean;
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::secret::Secret;
 
 /// The name of this program in `credentials_helper` blocks.
@@ -29,52 +28,18 @@ pub struct CredentialsHelper {
     args: Vec<String>,
 }
 
-#[derive(Debug, thiserror::Error)]
-pub enum HelperError {
-    #[error("the credentials helper `{name}` is configured but not installed")]
-    NotInstalled { name: String, dirs: Vec<PathBuf> },
-    #[error("cannot run the credentials helper `{}`", program.display())]
-    Run { program: PathBuf, source: std::io::Error },
-    #[error(
-        "the credentials helper `{name}` failed to {verb} the token for `{host}` ({status}): {message}"
-    )]
-    Failed {
-        name: String,
-        /// The requested operation.
-        verb: &'static str,
-        host: Box<Hostname>,
-        status: ExitStatus,
-        message: String,
-    },
-    #[error("the credentials helper `{name}` did not answer with a JSON object")]
-    Malformed { name: String },
-}
-
-impl Classify for HelperError {
-    fn classify(&self) -> Classification {
-        match self {
-            Self::NotInstalled { name, dirs } => {
-                let dirs: Vec<String> =
-                    dirs.iter().map(|dir| format!("`{}`", dir.display())).collect();
-                let dirs = dirs.join(" or ");
-                ExitCode::Local.hint(format!(
-                    "install `terraform-credentials-{name}` in {dirs}, or remove the `credentials_helper` block"
-                ))
-            }
-            Self::Run { .. } | Self::Failed { .. } | Self::Malformed { .. } => {
-                ExitCode::Local.into()
-            }
-        }
-    }
-}
-
 impl CredentialsHelper {
     /// Finds the program for a `credentials_helper` block.
-    pub fn find(setting: &HelperSetting, dirs: &[PathBuf]) -> Result<Self, HelperError> {
+    pub fn find(setting: &HelperSetting, dirs: &[PathBuf]) -> Result<Self, Diagnostic> {
         let name = setting.name.clone();
         let Some(program) = find(&name, dirs) else {
-            let dirs = dirs.to_vec();
-            return Err(HelperError::NotInstalled { name, dirs });
+            let dirs: Vec<String> = dirs.iter().map(|dir| format!("`{}`", dir.display())).collect();
+            let dirs = dirs.join(" or ");
+            let message =
+                format!("the credentials helper `{name}` is configured but not installed");
+            return Err(ExitCode::Local.error(message).hint(format!(
+                "install `terraform-credentials-{name}` in {dirs}, or remove the `credentials_helper` block"
+            )));
         };
         let args = setting.args.clone();
         Ok(Self { name, program, args })
@@ -90,18 +55,18 @@ impl CredentialsHelper {
         self.name == HELPER_NAME
     }
 
-    pub async fn get(&self, host: &Hostname) -> Result<Option<Secret>, HelperError> {
+    pub async fn get(&self, host: &Hostname) -> Result<Option<Secret>, Diagnostic> {
         let output = self.ask("get", host, None).await?;
         CredentialsResponse::parse_token(&output)
-            .map_err(|_| HelperError::Malformed { name: self.name.clone() })
+            .map_err(|_| self.error("did not answer with a JSON object"))
     }
 
-    pub async fn store(&self, host: &Hostname, token: &Secret) -> Result<(), HelperError> {
+    pub async fn store(&self, host: &Hostname, token: &Secret) -> Result<(), Diagnostic> {
         self.ask("store", host, Some(token)).await.map(drop)
     }
 
     /// Removes the token for `host`. It is not an error if there is none.
-    pub async fn forget(&self, host: &Hostname) -> Result<(), HelperError> {
+    pub async fn forget(&self, host: &Hostname) -> Result<(), Diagnostic> {
         self.ask("forget", host, None).await.map(drop)
     }
 
@@ -110,7 +75,7 @@ impl CredentialsHelper {
         verb: &'static str,
         host: &Hostname,
         token: Option<&Secret>,
-    ) -> Result<Vec<u8>, HelperError> {
+    ) -> Result<Vec<u8>, Diagnostic> {
         tracing::info!(
             "asking the credentials helper `{}` to {verb} the token for `{host}`",
             self.name
@@ -118,19 +83,20 @@ impl CredentialsHelper {
         let arguments = self.args.iter().map(String::as_str).chain([verb, host.for_comparison()]);
         let input = token.map(|token| CredentialsResponse::new(Some(token)).render());
         let answer = run(&self.program, arguments, input.as_deref()).await;
-        let answer =
-            answer.map_err(|source| HelperError::Run { program: self.program.clone(), source })?;
+        let answer = answer.map_err(|cause| {
+            let message = format!("cannot run the credentials helper `{}`", self.program.display());
+            ExitCode::Local.error(message).caused_by(&cause)
+        })?;
         if answer.status.success() {
             return Ok(answer.output);
         }
         let message = complaint_text(&answer.complaint, token);
-        Err(HelperError::Failed {
-            name: self.name.clone(),
-            verb,
-            host: Box::new(host.clone()),
-            status: answer.status,
-            message,
-        })
+        let status = answer.status;
+        Err(self.error(&format!("failed to {verb} the token for `{host}` ({status}): {message}")))
+    }
+
+    fn error(&self, problem: &str) -> Diagnostic {
+        ExitCode::Local.error(format!("the credentials helper `{}` {problem}", self.name))
     }
 }
 
@@ -164,7 +130,7 @@ mod tests {
 
     use super::*;
     use crate::config::cli_config::Place;
-    use crate::document::hcl1::Position;
+    use crate::failure::Position;
 
     /// A helper that runs `script`, with its working directory.
     fn helper(script: &str, args: &[&str]) -> (CredentialsHelper, TempDir) {

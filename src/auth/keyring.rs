@@ -9,7 +9,7 @@ use keyring::Entry;
 
 use crate::address::Hostname;
 use crate::document::CredentialsResponse;
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::failure::{Classification, Classify, Diagnostic, ExitCode, hint};
 use crate::secret::Secret;
 
 /// The service name for tokens.
@@ -20,11 +20,8 @@ pub enum KeyringError {
     /// There is no keyring, or it cannot be reached or unlocked.
     #[error("no keyring is available")]
     Unavailable(#[source] keyring::Error),
-    /// The secret may be too long for the keyring.
-    #[error("the keyring cannot store the secret")]
-    NotKept(#[source] keyring::Error),
-    #[error("the keyring entry for `{host}` is not a JSON object with a `token`")]
-    Malformed { host: Hostname },
+    #[error(transparent)]
+    Other(#[from] Diagnostic),
 }
 
 impl Classify for KeyringError {
@@ -34,10 +31,7 @@ impl Classify for KeyringError {
                 "unlock the keyring of your desktop session, or on Linux start a Secret Service such as `gnome-keyring-daemon`",
                 "or remove the `credentials_helper` block to store tokens in `credentials.tfrc.json`",
             ]),
-            Self::NotKept(_) => ExitCode::Local.into(),
-            Self::Malformed { host } => {
-                ExitCode::Local.hint(format!("log in again with `provender login {host}`"))
-            }
+            Self::Other(error) => error.classify(),
         }
     }
 }
@@ -49,8 +43,12 @@ pub fn token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
         Err(error) => return Err(KeyringError::Unavailable(error)),
     };
     let token = CredentialsResponse::parse_token(text.as_bytes()).unwrap_or_default();
-    let malformed = || KeyringError::Malformed { host: host.clone() };
-    token.map(Some).ok_or_else(malformed)
+    token.map(Some).ok_or_else(|| {
+        ExitCode::Local
+            .error(format!("the keyring entry for `{host}` is not a JSON object with a `token`"))
+            .hint(hint!("log in again with ", ["login", host]))
+            .into()
+    })
 }
 
 pub fn store_token(host: &Hostname, token: &Secret) -> Result<(), KeyringError> {
@@ -59,7 +57,8 @@ pub fn store_token(host: &Hostname, token: &Secret) -> Result<(), KeyringError> 
     entry.set_password(&object).map_err(|error| {
         // Remove the old token, because it would be used as if it were the new one.
         let _ = entry.delete_credential();
-        KeyringError::NotKept(error)
+        // The secret may be too long for the keyring.
+        ExitCode::Local.error("the keyring cannot store the secret").caused_by(&error).into()
     })
 }
 

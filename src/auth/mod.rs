@@ -19,10 +19,10 @@ mod token_variable;
 
 pub use confirmed_hosts::{ConfirmedHosts, LoginOrigins};
 pub use credentials::{Credentials, CredentialsSource, HostCredentials, usable};
-pub use exchange::{ExchangeError, request_token};
-pub use helper::{CredentialsHelper, HELPER_NAME, HelperError};
+pub use exchange::request_token;
+pub use helper::{CredentialsHelper, HELPER_NAME};
 pub use keyring_hosts::KeyringHosts;
-pub use oci::{OciLogin, OciLoginError, OciLogins};
-pub use storage::{Storage, StorageError};
+pub use oci::{OciLogin, OciLogins};
+pub use storage::Storage;
 pub use stored_file::Edited;
 pub use token_variable::variable_for;

@@ -3,59 +3,19 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use super::helper::{CredentialsHelper, HelperError};
-use super::keyring::{self, KeyringError};
+use super::helper::CredentialsHelper;
+use super::keyring;
 use super::stored_file::{self, Edited};
 use crate::address::Hostname;
 use crate::config::CliConfig;
-use crate::config::cli_config::Place;
-use crate::disk::{DiskError, on_blocking_pool};
-use crate::document::CredentialsFileError;
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::disk::on_blocking_pool;
+use crate::failure::{Diagnostic, ExitCode};
 use crate::secret::Secret;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Storage {
     File(PathBuf),
     Helper(CredentialsHelper),
-}
-
-#[derive(Debug, thiserror::Error)]
-pub enum StorageError {
-    /// The user has written the token into a configuration file, which only the user may edit.
-    #[error("the credentials for `{host}` were added manually in `{place}`")]
-    ByHand { host: Box<Hostname>, place: Place },
-    #[error("cannot find the credentials file without a home directory")]
-    NoHome,
-    #[error(transparent)]
-    Helper(#[from] HelperError),
-    /// The helper is this program, but its keyring is unavailable.
-    #[error(transparent)]
-    Keyring(#[from] KeyringError),
-    /// The file cannot be edited without losing data.
-    #[error("cannot edit the credentials file `{}`", path.display())]
-    File { path: PathBuf, source: CredentialsFileError },
-    #[error(transparent)]
-    Disk(#[from] DiskError),
-}
-
-impl Classify for StorageError {
-    fn classify(&self) -> Classification {
-        match self {
-            Self::ByHand { host, place } => ExitCode::Local.hint(format!(
-                "remove the `credentials \"{host}\"` block from `{}`, or put the new token there",
-                place.file.display()
-            )),
-            Self::NoHome => ExitCode::Local.hint("set `HOME`"),
-            Self::Helper(error) => error.classify(),
-            Self::Keyring(error) => error.classify(),
-            Self::File { path, .. } => ExitCode::Local.hint(format!(
-                "fix the errors in `{}` or move it away; nothing in it was changed",
-                path.display()
-            )),
-            Self::Disk(error) => error.classify(),
-        }
-    }
 }
 
 impl Storage {
@@ -67,8 +27,8 @@ impl Storage {
         host: &Hostname,
         config: &CliConfig,
         file: Option<&Path>,
-        helper: Option<Result<CredentialsHelper, HelperError>>,
-    ) -> Result<Self, StorageError> {
+        helper: Option<Result<CredentialsHelper, Diagnostic>>,
+    ) -> Result<Self, Diagnostic> {
         let loaded = file.filter(|file| config.files.iter().any(|read| read == file));
         if let Some(file) = loaded
             && stored_file::read(file).is_ok_and(|content| content.holds(host))
@@ -77,30 +37,39 @@ impl Storage {
         }
         match config.credentials.get(host) {
             Some(entry) if Some(entry.place.file.as_path()) != file => {
-                return Err(StorageError::ByHand {
-                    host: Box::new(host.clone()),
-                    place: entry.place.clone(),
-                });
+                // Only the user may edit a configuration file.
+                let (place, file) = (&entry.place, entry.place.file.display());
+                let message =
+                    format!("the credentials for `{host}` were added manually in `{place}`");
+                return Err(ExitCode::Local.error(message).hint(format!(
+                    "remove the `credentials \"{host}\"` block from `{file}`, or put the new token there"
+                )));
             }
             Some(_) | None => {}
         }
         if let Some(helper) = helper {
             return Ok(Self::Helper(helper?));
         }
-        let file = file.ok_or(StorageError::NoHome)?;
+        let file = file.ok_or_else(Self::no_home)?;
         Ok(Self::File(file.to_owned()))
+    }
+
+    /// The error for a user without a home directory.
+    pub fn no_home() -> Diagnostic {
+        let message = "cannot find the credentials file without a home directory";
+        ExitCode::Local.error(message).hint("set `HOME`")
     }
 
     /// Checks before a login that the token for `host` can be stored. If the helper does not work,
     /// the token would be lost, and the tools could not use it either.
-    pub async fn prepare(&self, host: &Hostname) -> Result<(), StorageError> {
+    pub async fn prepare(&self, host: &Hostname) -> Result<(), Diagnostic> {
         match self {
             Self::File(path) => stored_file::prepare(path),
             Self::Helper(_) => self.get(host).await.map(drop),
         }
     }
 
-    pub async fn get(&self, host: &Hostname) -> Result<Option<Secret>, StorageError> {
+    pub async fn get(&self, host: &Hostname) -> Result<Option<Secret>, Diagnostic> {
         match self {
             Self::File(path) => Ok(stored_file::read(path)?.token(host)),
             Self::Helper(helper) => match helper.get(host).await? {
@@ -115,7 +84,7 @@ impl Storage {
         }
     }
 
-    pub async fn store(&self, host: &Hostname, token: &Secret) -> Result<Edited, StorageError> {
+    pub async fn store(&self, host: &Hostname, token: &Secret) -> Result<Edited, Diagnostic> {
         match self {
             Self::File(path) => stored_file::store(path, host, token).await,
             Self::Helper(helper) => {
@@ -126,7 +95,7 @@ impl Storage {
     }
 
     /// Removes the token for `host`. A helper does not report whether there was one.
-    pub async fn forget(&self, host: &Hostname) -> Result<Edited, StorageError> {
+    pub async fn forget(&self, host: &Hostname) -> Result<Edited, Diagnostic> {
         match self {
             Self::File(path) => stored_file::forget(path, host).await,
             Self::Helper(helper) => {

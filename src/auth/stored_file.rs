@@ -7,9 +7,9 @@ use std::io;
 use std::path::Path;
 
 use crate::address::Hostname;
-use crate::auth::StorageError;
 use crate::disk::{self, FileLock, RootedPath, TempFile};
 use crate::document::CredentialsFile;
+use crate::failure::{Diagnostic, ExitCode};
 use crate::secret::Secret;
 
 /// Far larger than any real credentials file.
@@ -27,19 +27,24 @@ pub struct Edited {
 }
 
 /// Reads the credentials file at `path`. A missing file is treated as empty.
-pub(super) fn read(path: &Path) -> Result<CredentialsFile, StorageError> {
+pub(super) fn read(path: &Path) -> Result<CredentialsFile, Diagnostic> {
     let bytes = match disk::read_capped(path, FILE_CAP) {
         Ok(bytes) => bytes,
         Err(error) if error.source.kind() == io::ErrorKind::NotFound => Vec::new(),
         Err(error) => return Err(error.into()),
     };
-    CredentialsFile::parse(&bytes)
-        .map_err(|source| StorageError::File { path: path.to_owned(), source })
+    CredentialsFile::parse(&bytes).map_err(|cause| {
+        let path = path.display();
+        ExitCode::Local
+            .error(format!("cannot edit the credentials file `{path}`"))
+            .caused_by(&cause)
+            .hint(format!("fix the errors in `{path}` or move it away; nothing in it was changed"))
+    })
 }
 
 /// Checks before a login that the token can be stored: creates the directory with mode 0700 if
 /// needed, and checks that it is writable and that the file can be edited.
-pub(super) fn prepare(path: &Path) -> Result<(), StorageError> {
+pub(super) fn prepare(path: &Path) -> Result<(), Diagnostic> {
     disk::create_private_dir_all(path.parent().unwrap_or(Path::new(".")))?;
     drop(TempFile::create_private_beside(&RootedPath::of_file(path))?);
     read(path).map(drop)
@@ -50,7 +55,7 @@ pub(super) async fn store(
     path: &Path,
     host: &Hostname,
     token: &Secret,
-) -> Result<Edited, StorageError> {
+) -> Result<Edited, Diagnostic> {
     prepare(path)?;
     let _lock = lock(path).await?;
     let mut file = read(path)?;
@@ -59,7 +64,7 @@ pub(super) async fn store(
 }
 
 /// Removes the entry for `host` from the file at `path`. Without an entry, the file is not changed.
-pub(super) async fn forget(path: &Path, host: &Hostname) -> Result<Edited, StorageError> {
+pub(super) async fn forget(path: &Path, host: &Hostname) -> Result<Edited, Diagnostic> {
     // A killed run may have left a copy of the file.
     if let Some(Err(error)) =
         path.parent().map(|dir| disk::remove_stale_temps(&RootedPath::new(dir)))
@@ -77,7 +82,7 @@ pub(super) async fn forget(path: &Path, host: &Hostname) -> Result<Edited, Stora
     write(path, &file)
 }
 
-fn write(path: &Path, file: &CredentialsFile) -> Result<Edited, StorageError> {
+fn write(path: &Path, file: &CredentialsFile) -> Result<Edited, Diagnostic> {
     let replaced_link = path.is_symlink();
     disk::write_atomically_private(&RootedPath::of_file(path), file.render().as_bytes())?;
     Ok(Edited { changed: true, unreadable: file.unreadable_because(), replaced_link })
@@ -85,7 +90,7 @@ fn write(path: &Path, file: &CredentialsFile) -> Result<Edited, StorageError> {
 
 /// Prevents two simultaneous logins from losing one of the tokens. Waiting can be interrupted
 /// before anything is changed.
-async fn lock(path: &Path) -> Result<FileLock, StorageError> {
+async fn lock(path: &Path) -> Result<FileLock, Diagnostic> {
     let mut name = std::ffi::OsString::from(".");
     name.push(path.file_name().unwrap_or_default());
     name.push(".provender.lock");
@@ -136,7 +141,7 @@ mod tests {
             store(&path, &host(), &Secret::new("t")).await.unwrap_err(),
             forget(&path, &host()).await.unwrap_err(),
         ] {
-            assert!(matches!(error, StorageError::File { .. }), "{error}");
+            assert!(error.to_string().starts_with("cannot edit the credentials file"), "{error}");
         }
         assert_eq!(std::fs::read_to_string(&path).unwrap(), "{\"credentials\":");
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use crate::address::Hostname;
-use crate::auth::{Credentials, CredentialsHelper, HelperError, KeyringHosts};
+use crate::auth::{Credentials, CredentialsHelper, KeyringHosts};
 use crate::commands::context::Context;
 use crate::config::cli_config::{credentials_file, helper_dirs};
 use crate::config::{CliConfig, Environment, home_dir, user_data_dir};
@@ -56,7 +56,7 @@ impl AuthParts {
     }
 
     /// The credentials helper from the CLI configuration.
-    pub(super) fn helper(&self) -> Option<Result<CredentialsHelper, HelperError>> {
+    pub(super) fn helper(&self) -> Option<Result<CredentialsHelper, Diagnostic>> {
         find_helper(&self.config, &self.helper_dirs)
     }
 
@@ -119,7 +119,7 @@ impl CredentialsPlaces {
 fn find_helper(
     config: &CliConfig,
     dirs: &[PathBuf],
-) -> Option<Result<CredentialsHelper, HelperError>> {
+) -> Option<Result<CredentialsHelper, Diagnostic>> {
     let setting = config.helpers.values().next()?;
     Some(CredentialsHelper::find(setting, dirs))
 }

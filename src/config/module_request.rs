@@ -1,8 +1,8 @@
 //! A module on the command line: `[HOST/]NAMESPACE/NAME/SYSTEM[@CONSTRAINT]`.
 
-use crate::address::{ModuleAddr, ModuleSourceError, Tool};
-use crate::failure::{Classification, Classify};
-use crate::version::{ModuleConstraints, ModuleConstraintsError};
+use crate::address::{ModuleAddr, Tool};
+use crate::failure::{Diagnostic, ResultExt};
+use crate::version::ModuleConstraints;
 
 /// A module and the requested versions.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -12,22 +12,6 @@ pub struct ModuleRequest {
     pub constraints: Option<ModuleConstraints>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum ModuleRequestError {
-    #[error("`{text}` is not a module address")]
-    Address {
-        text: String,
-        #[source]
-        source: ModuleSourceError,
-    },
-    #[error("`{text}` has no valid version constraint after the `@`")]
-    Constraint {
-        text: String,
-        #[source]
-        source: ModuleConstraintsError,
-    },
-}
-
 impl ModuleRequest {
     /// Whether an argument is the address of a module, with or without a constraint.
     pub fn is_meant(text: &str) -> bool {
@@ -35,28 +19,22 @@ impl ModuleRequest {
     }
 
     /// Parses `ADDRESS[@CONSTRAINT]` with the default host of `tool`.
-    pub fn parse(text: &str, tool: Tool) -> Result<Self, ModuleRequestError> {
+    pub fn parse(text: &str, tool: Tool) -> Result<Self, Diagnostic> {
         let (address, constraints) = match text.split_once('@') {
             Some((address, constraints)) => (address, Some(constraints)),
             None => (text, None),
         };
         let addr = ModuleAddr::parse(address, tool);
-        let addr =
-            addr.map_err(|source| ModuleRequestError::Address { text: text.to_owned(), source })?;
-        let constraints = constraints.map(str::parse).transpose();
-        let constraints = constraints
-            .map_err(|source| ModuleRequestError::Constraint { text: text.to_owned(), source })?;
+        let addr = addr.with_context(|| format!("`{text}` is not a module address"))?;
+        let constraints =
+            constraints.map(str::parse).transpose().with_context(|| invalid_constraint(text))?;
         Ok(Self { addr, constraints })
     }
 }
 
-impl Classify for ModuleRequestError {
-    fn classify(&self) -> Classification {
-        match self {
-            Self::Address { source, .. } => source.classify(),
-            Self::Constraint { source, .. } => source.classify(),
-        }
-    }
+/// The message for an argument with an invalid constraint.
+pub(super) fn invalid_constraint(text: &str) -> String {
+    format!("`{text}` has no valid version constraint after the `@`")
 }
 
 #[cfg(test)]
@@ -82,7 +60,7 @@ mod tests {
         let parse = |text: &str| ModuleRequest::parse(text, Tool::Terraform);
         let request = parse("a/b/c@v1.0").unwrap();
         assert_eq!(request.constraints.unwrap().to_string(), "v1.0");
-        assert!(matches!(parse("a/b/c@"), Err(ModuleRequestError::Constraint { .. })));
-        assert!(matches!(parse("a/b/C"), Err(ModuleRequestError::Address { .. })));
+        assert_eq!(parse("a/b/c@").unwrap_err().to_string(), invalid_constraint("a/b/c@"));
+        assert_eq!(parse("a/b/C").unwrap_err().to_string(), "`a/b/C` is not a module address");
     }
 }

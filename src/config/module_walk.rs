@@ -36,12 +36,13 @@ use crate::address::{
     CallKey, Hostname, ModuleSource, ProviderAddr, RegistryModule, Tool, clean_path, passes_git,
 };
 use crate::config::RootModule;
-use crate::config::module_problem::{CallPlace, ModuleFailure, ModuleProblem};
+use crate::config::module_problem::{ModuleFailure, ModuleProblem};
 use crate::config::scan::{
-    CallSource, Declarations, ModuleCall, ModuleKind, ModuleScan, ParsedModule, ScanError,
+    CallSource, Declarations, ModuleCall, ModuleKind, ModuleScan, ParsedModule, ScanError, VALIDATE,
 };
 use crate::config::values::{Files, Given, Inputs, Withheld};
 use crate::disk::{self, Boundary, BoundaryError, SafePath};
+use crate::failure::{Diagnostic, ExitCode, Location};
 use crate::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
 use ancestor::Ancestor;
@@ -65,7 +66,7 @@ pub struct OpenCall {
     pub source: ModuleSource,
     /// `None` if the call has no `version`.
     pub constraints: Option<ModuleConstraints>,
-    pub place: CallPlace,
+    pub place: Location,
     /// Whether the calling module is on the user's disk and was not downloaded.
     pub is_own: bool,
     /// Whether the user's own module makes the call, or a named source of the same organisation.
@@ -128,7 +129,7 @@ struct Ready {
     is_outside: bool,
     /// The source and constraint as written, or `None` for a local module.
     call: Option<String>,
-    place: CallPlace,
+    place: Location,
     arguments: BTreeMap<String, Given>,
     above: Arc<Ancestor>,
 }
@@ -272,10 +273,10 @@ impl ModuleWalk {
     }
 
     /// Where the providers are required: for each, the first place.
-    pub fn places(&self) -> BTreeMap<ProviderAddr, CallPlace> {
+    pub fn places(&self) -> BTreeMap<ProviderAddr, Location> {
         let mut places = BTreeMap::new();
         for (addr, at) in self.declared(|_| true).flat_map(|it| &it.places) {
-            let place = || CallPlace { file: at.file.to_path_buf(), line: at.line };
+            let place = || Location::new(&at.file, at.line);
             places.entry(addr.clone()).or_insert_with(place);
         }
         places
@@ -295,7 +296,7 @@ impl ModuleWalk {
         required.map(ProviderAddr::hostname).filter(|host| !own.contains(host)).cloned().collect()
     }
 
-    fn fail(&mut self, key: &str, place: &CallPlace, problem: ModuleProblem) {
+    fn fail(&mut self, key: &str, place: &Location, problem: ModuleProblem) {
         self.failures.push(ModuleFailure { key: key.to_owned(), place: place.clone(), problem });
     }
 
@@ -334,7 +335,9 @@ impl ModuleWalk {
     /// Once a limit is exceeded, no more files are read.
     fn check_limits(&self) -> Result<(), ModuleProblem> {
         if self.calls > MAX_MODULES {
-            return Err(ModuleProblem::TooMany(MAX_MODULES));
+            return Err(ExitCode::Local
+                .error(format!("there are more than {MAX_MODULES} modules"))
+                .into());
         }
         Ok(())
     }
@@ -365,7 +368,7 @@ impl ModuleWalk {
         let repository = self.repository.as_ref()?;
         let dir = self.root_dir.join(dir);
         let is_inside = !matches!(repository.resolve(&dir), Err(BoundaryError::Outside { .. }));
-        let elsewhere = || Boundary::of_checkout(&dir).like(repository.clone());
+        let elsewhere = || Boundary::of_checkout(&dir).external().like(repository.clone());
         Some(if is_inside { repository.clone() } else { elsewhere() })
     }
 
@@ -399,7 +402,8 @@ impl ModuleWalk {
         let above_tests = Arc::new(above.of_its_tests());
         for call in &scan.module_calls {
             let above = if call.test_file.is_some() { &above_tests } else { above };
-            let place = CallPlace { file: call.file.clone(), line: call.line };
+            let place =
+                Location { snippet: call.snippet.clone(), ..Location::new(&call.file, call.line) };
             let followed =
                 self.key_of(caller, call).and_then(|key| self.follow(&key, &place, call, above));
             if let Err(problem) = followed {
@@ -412,11 +416,19 @@ impl ModuleWalk {
 
     /// The key of a call. Each key gets its own package directory.
     fn key_of(&mut self, caller: &CallKey, call: &ModuleCall) -> Result<CallKey, ModuleProblem> {
-        let key = caller.call(&call.key())?;
-        let _: SafePath = key.parse()?;
+        let bad_name =
+            |message: String| ExitCode::Local.error(message).hint("rename the module call");
+        let key = caller.call(&call.key()).map_err(|error| bad_name(error.to_string()))?;
+        key.parse::<SafePath>().map_err(|error| bad_name(error.to_string()))?;
         let place = if self.ignores_case { key.folded() } else { key.composed() };
         match self.places.entry(place) {
-            Entry::Occupied(other) => Err(ModuleProblem::SameKey(other.get().clone())),
+            Entry::Occupied(other) => {
+                let other = other.get();
+                Err(bad_name(format!(
+                    "it would be installed in the directory of the module `{other}`"
+                ))
+                .into())
+            }
             Entry::Vacant(free) => Ok(free.insert(key).clone()),
         }
     }
@@ -424,7 +436,7 @@ impl ModuleWalk {
     fn follow(
         &mut self,
         key: &CallKey,
-        place: &CallPlace,
+        place: &Location,
         call: &ModuleCall,
         above: &Arc<Ancestor>,
     ) -> Result<(), ModuleProblem> {
@@ -469,13 +481,21 @@ impl ModuleWalk {
         };
         if let Some(package) = &caller.package {
             return match package.resolve(&dir) {
-                Ok(_) if passes_git(&resolved) => Err(ModuleProblem::InGit),
+                Ok(_) if passes_git(&resolved) => Err(ExitCode::Local
+                    .error("it is in a directory `.git` of its package, which no hash covers")
+                    .hint("ask the module's author to move it out of `.git`")
+                    .into()),
                 Ok(_) => Ok(resolved),
                 Err(_) => Err(ModuleProblem::OutsidePackage { dir }),
             };
         }
         if self.repository.as_ref().is_some_and(|it| it.is_replaceable(&real)) {
-            return Err(ModuleProblem::Installed { dir });
+            // `install` could replace the files after they were read, and the new ones could call
+            // any module (promise 4).
+            return Err(ExitCode::Local
+                .error(format!("`{}` is part of an installed package", dir.display()))
+                .hint("use the source of that package, followed by `//DIRECTORY`")
+                .into());
         }
         Ok(resolved)
     }
@@ -500,7 +520,7 @@ impl OpenCall {
             key: CallKey::numbered(number),
             source: ModuleSource::Registry(module),
             constraints,
-            place: CallPlace { file: "command line".into(), line: 1 },
+            place: Location::new("command line", 1),
             is_own: true,
             is_named: true,
         }
@@ -532,9 +552,19 @@ fn parse_call(
         None => ModuleSource::parse(text, tool),
     };
     let invalid = |error| {
-        if call.is_outside { ModuleProblem::InvalidOutside } else { ModuleProblem::Source(error) }
+        if !call.is_outside {
+            return ModuleProblem::Source(error);
+        }
+        // The error would quote the source (promise 5).
+        let message = "its source is invalid, and in a linked file outside the repository";
+        ExitCode::Local.error(message).hint(VALIDATE).into()
     };
-    Ok((source.map_err(invalid)?, call.version.as_deref().map(str::parse).transpose()?))
+    let source = source.map_err(invalid)?;
+    let constraints = call.version.as_deref().map(str::parse).transpose();
+    Ok((
+        source,
+        constraints.map_err(|error| Diagnostic::from(error).with_exit_code(ExitCode::Local))?,
+    ))
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use crate::config::{Environment, environment, home_dir};
 use crate::disk::{self, DiskError};
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::secret::Secret;
 
 /// Far more than any real file has.
@@ -23,28 +23,8 @@ pub struct NetrcEntry {
     pub password: Secret,
 }
 
-#[derive(Debug, thiserror::Error)]
-pub enum NetrcError {
-    #[error(transparent)]
-    Disk(#[from] DiskError),
-    /// Text that is not part of an entry. The tools refuse such files too.
-    #[error("`{}` has an unexpected word in line {line}", path.display())]
-    Malformed { path: PathBuf, line: usize },
-}
-
-impl Classify for NetrcError {
-    fn classify(&self) -> Classification {
-        match self {
-            Self::Disk(error) => error.classify(),
-            Self::Malformed { .. } => {
-                ExitCode::Local.hint("write entries as `machine HOST login USER password PASSWORD`")
-            }
-        }
-    }
-}
-
 /// Reads the file in `NETRC`, or `~/.netrc` (`_netrc` on Windows). A missing file has no entries.
-pub fn read_netrc(environment: &Environment) -> Result<Vec<NetrcEntry>, NetrcError> {
+pub fn read_netrc(environment: &Environment) -> Result<Vec<NetrcEntry>, Diagnostic> {
     let named = environment.non_empty(environment::NETRC);
     read(named.map(PathBuf::from).or_else(|| home_file(environment)))
 }
@@ -63,9 +43,15 @@ fn home_file(environment: &Environment) -> Option<PathBuf> {
     Some(home_dir(environment)?.join(name))
 }
 
-fn read(path: Option<PathBuf>) -> Result<Vec<NetrcEntry>, NetrcError> {
+fn read(path: Option<PathBuf>) -> Result<Vec<NetrcEntry>, Diagnostic> {
     let text = text_of(path.as_deref())?;
-    parse(&text).map_err(|line| NetrcError::Malformed { path: path.unwrap_or_default(), line })
+    parse(&text).map_err(|line| {
+        // The tools refuse such files too.
+        let path = path.unwrap_or_default();
+        ExitCode::Local
+            .error(format!("`{}` has an unexpected word in line {line}", path.display()))
+            .hint("write entries as `machine HOST login USER password PASSWORD`")
+    })
 }
 
 fn text_of(path: Option<&Path>) -> Result<String, DiskError> {

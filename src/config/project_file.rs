@@ -14,33 +14,12 @@
 use std::path::{Path, PathBuf};
 
 use crate::config::checkout::repository;
-use crate::disk::{self, Boundary, BoundaryError, DiskError, LinkedFile};
-use crate::document::{HclFileError, PROJECT_FILE_NAME, ProjectFile};
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::disk::{self, Boundary, LinkedFile};
+use crate::document::{PROJECT_FILE_NAME, ProjectFile};
+use crate::failure::{Diagnostic, ExitCode};
 
 /// Enough for more than a thousand rules.
 const MOST_BYTES: u64 = 128 << 10;
-
-#[derive(Debug, thiserror::Error)]
-pub enum ProjectFileError {
-    #[error("cannot read the project file `{}`", path.display())]
-    Unreadable {
-        path: PathBuf,
-        #[source]
-        source: BoundaryError,
-    },
-    #[error("the project file `{}` is invalid", path.display())]
-    InvalidOutside { path: PathBuf, source: BoundaryError },
-    /// The user named the file.
-    #[error(transparent)]
-    Disk(#[from] DiskError),
-    #[error("cannot use the project file `{}`", path.display())]
-    Invalid {
-        path: PathBuf,
-        #[source]
-        source: HclFileError,
-    },
-}
 
 /// A project file and its place.
 #[derive(Debug)]
@@ -51,10 +30,10 @@ pub struct FoundProjectFile {
 
 impl FoundProjectFile {
     /// Reads the file that the user named.
-    pub fn named(path: PathBuf, home: Option<&Path>) -> Result<Self, ProjectFileError> {
+    pub fn named(path: PathBuf, home: Option<&Path>) -> Result<Self, Diagnostic> {
         let mut links = path.ancestors().filter(|it| it.is_symlink());
         if let Some(top) = links.find_map(|link| repository(link.parent()?, home)) {
-            return Self::in_repository(path, &top);
+            return Self::in_repository(&path, &top);
         }
         let bytes = disk::read_capped(&path, MOST_BYTES)?;
         Self::parse(path, &bytes)
@@ -62,7 +41,7 @@ impl FoundProjectFile {
 
     /// Reads the nearest file in `dir` or above, up to the top of the repository. Outside of a
     /// repository, only `dir` counts. `home` is the user's home directory.
-    pub fn around(dir: &Path, home: Option<&Path>) -> Result<Option<Self>, ProjectFileError> {
+    pub fn around(dir: &Path, home: Option<&Path>) -> Result<Option<Self>, Diagnostic> {
         let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
         let top = repository(&dir, home).unwrap_or_else(|| dir.clone());
         let above = dir.ancestors().take_while(|dir| dir.starts_with(&top));
@@ -70,37 +49,35 @@ impl FoundProjectFile {
         let Some(path) = files.find(|file| file.symlink_metadata().is_ok()) else {
             return Ok(None);
         };
-        Self::in_repository(path, &top).map(Some)
+        Self::in_repository(&path, &top).map(Some)
     }
 
-    fn in_repository(path: PathBuf, top: &Path) -> Result<Self, ProjectFileError> {
-        let unreadable = |source| ProjectFileError::Unreadable { path: path.clone(), source };
-        let file = Boundary::of_checkout(top).read_linked(&path, MOST_BYTES);
+    fn in_repository(path: &Path, top: &Path) -> Result<Self, Diagnostic> {
+        let unreadable = |cause| {
+            let message = format!("cannot read the project file `{}`", path.display());
+            ExitCode::Local.error(message).caused_by(&cause)
+        };
+        let file = Boundary::of_checkout(top).read_linked(path, MOST_BYTES);
         let LinkedFile { bytes, outside } = file.map_err(unreadable)?;
-        match (Self::parse(path.clone(), &bytes), outside) {
+        match (Self::parse(path.to_owned(), &bytes), outside) {
             // The problems would quote the file (promise 5).
-            (Err(_), Some(source)) => Err(ProjectFileError::InvalidOutside { path, source }),
+            (Err(_), Some(cause)) => Err(ExitCode::Usage
+                .error(format!("the project file `{}` is invalid", path.display()))
+                .caused_by(&cause)
+                .hint("to see its problems, pass the target of the link with `--config FILE`")),
             (parsed, _) => parsed,
         }
     }
 
-    fn parse(path: PathBuf, bytes: &[u8]) -> Result<Self, ProjectFileError> {
+    fn parse(path: PathBuf, bytes: &[u8]) -> Result<Self, Diagnostic> {
         let text = String::from_utf8_lossy(bytes);
         match ProjectFile::parse(&text, &path.display().to_string()) {
             Ok(file) => Ok(Self { path, file }),
-            Err(source) => Err(ProjectFileError::Invalid { path, source }),
-        }
-    }
-}
-
-impl Classify for ProjectFileError {
-    fn classify(&self) -> Classification {
-        match self {
-            Self::Unreadable { .. } => ExitCode::Local.into(),
-            Self::InvalidOutside { .. } => ExitCode::Usage
-                .hint("to see its problems, pass the target of the link with `--config FILE`"),
-            Self::Disk(source) => source.classify(),
-            Self::Invalid { source, .. } => ExitCode::Usage.hints(source.hints()),
+            Err(error) => {
+                let message = format!("cannot use the project file `{}`", path.display());
+                let error = Diagnostic::from(error.unquoted_if(path.is_symlink()));
+                Err(error.context(message).with_exit_code(ExitCode::Usage))
+            }
         }
     }
 }
@@ -164,7 +141,8 @@ mod tests {
         fs::write(root.path().join("secret"), "password = 1\n").unwrap();
         std::os::unix::fs::symlink("../secret", repository.join("provender.hcl")).unwrap();
         let error = FoundProjectFile::around(&repository, None).unwrap_err();
-        assert!(matches!(error, ProjectFileError::InvalidOutside { .. }), "{error:?}");
+        assert!(error.to_string().ends_with("is invalid"), "{error}");
+        assert!(!format!("{error:?}").contains("password"), "{error:?}");
         fs::write(root.path().join("secret"), "tool = \"tofu\"\n").unwrap();
         assert!(FoundProjectFile::around(&repository, None).unwrap().is_some());
     }

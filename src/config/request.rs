@@ -1,9 +1,10 @@
 //! A provider on the command line: `ADDRESS[@CONSTRAINT]` (`docs/addresses.md`).
 
-use crate::address::{ProviderAddr, ProviderAddrError, ProviderSource, Tool};
+use crate::address::{ProviderAddr, ProviderSource, Tool};
 use crate::config::ModuleRequest;
-use crate::failure::{Classification, Classify, ExitCode};
-use crate::version::{ConstraintsError, VersionConstraints};
+use crate::config::module_request::invalid_constraint;
+use crate::failure::{Diagnostic, ExitCode, ResultExt};
+use crate::version::VersionConstraints;
 
 /// A provider and the requested versions.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -13,74 +14,45 @@ pub struct ProviderRequest {
     pub constraints: VersionConstraints,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum RequestError {
-    #[error("`{text}` is not a provider address")]
-    Address {
-        text: String,
-        #[source]
-        source: ProviderAddrError,
-    },
-    #[error("`{text}` has no valid version constraint after the `@`")]
-    Constraint {
-        text: String,
-        #[source]
-        source: ConstraintsError,
-    },
-    #[error("`{text}` has nothing after the `@`")]
-    NoConstraint { text: String },
-    #[error("`{text}` is a module address, but this command only accepts providers")]
-    Module { text: String },
-    #[error("`{text}` is built into the tool and has no package")]
-    BuiltIn { text: String },
-    /// It has the namespace `-`, from before Terraform 0.13.
-    #[error("`{text}` is a legacy address without a namespace")]
-    Legacy { text: String },
-}
-
 impl ProviderRequest {
     /// Parses `ADDRESS[@CONSTRAINT]` with the default host of `tool`.
-    pub fn parse(text: &str, tool: Tool) -> Result<Self, RequestError> {
+    pub fn parse(text: &str, tool: Tool) -> Result<Self, Diagnostic> {
         let (address, constraint) =
             text.split_once('@').map_or((text, None), |(a, c)| (a, Some(c)));
-        let owned = || text.to_owned();
+        let refused = |problem: &str, hint: &str| {
+            Err(ExitCode::Usage.error(format!("`{text}` {problem}")).hint(hint))
+        };
         if ModuleRequest::is_meant(address) {
-            return Err(RequestError::Module { text: owned() });
+            return refused(
+                "is a module address, but this command only accepts providers",
+                "the host name in a provider address must contain a dot, e.g. `example.com/acme/net`",
+            );
         }
-        let addr = match ProviderSource::parse(address, tool) {
-            Ok(ProviderSource::Installable(addr)) => addr,
-            Ok(ProviderSource::BuiltIn(_)) => return Err(RequestError::BuiltIn { text: owned() }),
-            Ok(ProviderSource::Legacy(_)) => return Err(RequestError::Legacy { text: owned() }),
-            Err(source) => {
-                return Err(RequestError::Address { text: owned(), source });
+        let source = ProviderSource::parse(address, tool);
+        let addr = match source.with_context(|| format!("`{text}` is not a provider address"))? {
+            ProviderSource::Installable(addr) => addr,
+            ProviderSource::BuiltIn(_) => {
+                return refused(
+                    "is built into the tool and has no package",
+                    "remove it; it does not need to be installed",
+                );
+            }
+            ProviderSource::Legacy(_) => {
+                return refused(
+                    "is a legacy address without a namespace",
+                    "use the provider's namespace, e.g. `hashicorp/aws` instead of `-/aws`",
+                );
             }
         };
         if constraint.is_some_and(|text| text.trim().is_empty()) {
-            return Err(RequestError::NoConstraint { text: owned() });
+            return refused(
+                "has nothing after the `@`",
+                "remove the `@` to allow any version, or add a constraint, e.g. `@~>5.0`",
+            );
         }
-        let constraints = constraint
-            .unwrap_or_default()
-            .parse()
-            .map_err(|source| RequestError::Constraint { text: owned(), source })?;
+        let constraints =
+            constraint.unwrap_or_default().parse().with_context(|| invalid_constraint(text))?;
         Ok(Self { addr, constraints })
-    }
-}
-
-impl Classify for RequestError {
-    fn classify(&self) -> Classification {
-        match self {
-            Self::Address { source, .. } => source.classify(),
-            Self::Constraint { source, .. } => source.classify(),
-            Self::NoConstraint { .. } => ExitCode::Usage
-                .hint("remove the `@` to allow any version, or add a constraint, e.g. `@~>5.0`"),
-            Self::Module { .. } => ExitCode::Usage
-                .hint("the host name in a provider address must contain a dot, e.g. `example.com/acme/net`"),
-            Self::BuiltIn { .. } => {
-                ExitCode::Usage.hint("remove it; it does not need to be installed")
-            }
-            Self::Legacy { .. } => ExitCode::Usage
-                .hint("use the provider's namespace, e.g. `hashicorp/aws` instead of `-/aws`"),
-        }
     }
 }
 
@@ -88,7 +60,7 @@ impl Classify for RequestError {
 mod tests {
     use super::*;
 
-    fn parse(text: &str) -> Result<(String, String), RequestError> {
+    fn parse(text: &str) -> Result<(String, String), Diagnostic> {
         ProviderRequest::parse(text, Tool::Terraform)
             .map(|request| (request.addr.to_string(), request.constraints.to_string()))
     }
@@ -108,15 +80,17 @@ mod tests {
 
     #[test]
     fn other_arguments_are_refused_by_kind() {
-        assert!(matches!(parse("terraform-aws-modules/vpc/aws"), Err(RequestError::Module { .. })));
-        assert!(matches!(parse("example.com/acme/vpc/aws"), Err(RequestError::Module { .. })));
-        assert!(matches!(parse("hashicorp/aws@x"), Err(RequestError::Constraint { .. })));
-        assert!(matches!(parse("hashicorp/aws@ "), Err(RequestError::NoConstraint { .. })));
-        assert!(matches!(
-            parse("terraform.io/builtin/terraform"),
-            Err(RequestError::BuiltIn { .. })
-        ));
-        assert!(matches!(parse("-/aws"), Err(RequestError::Legacy { .. })));
-        assert!(matches!(parse(""), Err(RequestError::Address { .. })));
+        for (text, problem) in [
+            ("terraform-aws-modules/vpc/aws", "is a module address"),
+            ("example.com/acme/vpc/aws", "is a module address"),
+            ("hashicorp/aws@x", "has no valid version constraint"),
+            ("hashicorp/aws@ ", "has nothing after"),
+            ("terraform.io/builtin/terraform", "is built into the tool"),
+            ("-/aws", "is a legacy address"),
+            ("", "is not a provider address"),
+        ] {
+            let error = parse(text).unwrap_err();
+            assert!(error.to_string().starts_with(&format!("`{text}` {problem}")), "{error}");
+        }
     }
 }

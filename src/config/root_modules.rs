@@ -23,6 +23,7 @@ use crate::config::scan::LocalCalls;
 use crate::config::{ChosenBy, RootModulesError, SkippedDirectory, ToolChoice};
 use crate::disk::{self, DiskError};
 use crate::document::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use crate::failure::{Diagnostic, ExitCode};
 
 mod call_graph;
 
@@ -62,11 +63,17 @@ pub struct FoundRootModules {
 
 impl FoundRootModules {
     /// Fails if a directory cannot be read. For checks, which must cover everything.
-    pub fn complete(mut self) -> Result<Self, RootModulesError> {
+    pub fn complete(mut self) -> Result<Self, Diagnostic> {
         let is_unreadable =
             |it: &mut SkippedDirectory| matches!(it, SkippedDirectory::Unreadable(_));
-        let skipped: Vec<_> = self.skipped.extract_if(.., is_unreadable).collect();
-        if skipped.is_empty() { Ok(self) } else { Err(RootModulesError::Skipped { skipped }) }
+        let skipped: Vec<_> =
+            self.skipped.extract_if(.., is_unreadable).map(|it| it.to_string()).collect();
+        if skipped.is_empty() {
+            return Ok(self);
+        }
+        Err(ExitCode::Local
+            .error(format!("some configuration cannot be checked: {}", skipped.join("; ")))
+            .hint("if it has no configuration of yours, skip it with `--exclude GLOB`"))
     }
 }
 
@@ -174,7 +181,7 @@ impl<'s> Walk<'s> {
         self.to_visit.pop().or_else(|| self.links.pop())
     }
 
-    fn visit(&mut self, place: Place) -> Result<(), RootModulesError> {
+    fn visit(&mut self, place: Place) -> Result<(), Diagnostic> {
         let top = &self.search.top;
         // Joining an empty path would add a trailing separator.
         let is_top = place.relative.as_os_str().is_empty();
@@ -182,13 +189,16 @@ impl<'s> Walk<'s> {
         if !self.visited.insert(place.real.clone()) {
             return Ok(());
         }
+        let too_large = |message: String| {
+            let hint = "choose a directory closer to the root modules with `--chdir DIR`";
+            Err(ExitCode::Local.error(message).hint(hint))
+        };
         if self.visited.len() > self.limit {
-            let (top, limit) = (top.clone(), self.limit);
-            return Err(RootModulesError::TooMany { top, limit });
+            let (top, limit) = (top.display(), self.limit);
+            return too_large(format!("there are more than {limit} directories below `{top}`"));
         }
         if place.relative.components().count() > MAX_DEPTH {
-            let limit = MAX_DEPTH;
-            return Err(RootModulesError::TooDeep { dir, limit });
+            return too_large(format!("`{}` is more than {MAX_DEPTH} levels deep", dir.display()));
         }
         match list(&dir) {
             Ok(names) => self.take(place, dir, names),

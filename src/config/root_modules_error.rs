@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use crate::disk::DiskError;
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::failure::{Classification, Classify, Diagnostic, ExitCode};
 
 /// A directory that the tools would read but this program skips.
 #[derive(Debug, thiserror::Error)]
@@ -23,24 +23,8 @@ pub enum SkippedDirectory {
 pub enum RootModulesError {
     #[error("there is no root module in or below `{}`", top.display())]
     None { top: PathBuf },
-    /// A check would be incomplete.
-    #[error("some configuration cannot be checked: {}", listed(skipped))]
-    Skipped {
-        /// At least one directory.
-        skipped: Vec<SkippedDirectory>,
-    },
-    #[error("there are more than {limit} directories below `{}`", top.display())]
-    TooMany { top: PathBuf, limit: usize },
-    /// Deeper than any real repository.
-    #[error("`{}` is more than {limit} levels deep", dir.display())]
-    TooDeep { dir: PathBuf, limit: usize },
     #[error(transparent)]
-    Unreadable(#[from] DiskError),
-}
-
-fn listed(skipped: &[SkippedDirectory]) -> String {
-    let texts: Vec<String> = skipped.iter().map(ToString::to_string).collect();
-    texts.join("; ")
+    Other(#[from] Diagnostic),
 }
 
 impl Classify for RootModulesError {
@@ -48,12 +32,7 @@ impl Classify for RootModulesError {
         match self {
             Self::None { .. } => ExitCode::Local
                 .hint("choose a directory that contains `*.tf` files or a lock file, at any depth, with `--chdir DIR`"),
-            Self::TooMany { .. } | Self::TooDeep { .. } => ExitCode::Local
-                .hint("choose a directory closer to the root modules with `--chdir DIR`"),
-            Self::Unreadable(source) => source.classify(),
-            Self::Skipped { .. } => {
-                ExitCode::Local.hint("if it has no configuration of yours, skip it with `--exclude GLOB`")
-            }
+            Self::Other(error) => error.classify(),
         }
     }
 }

@@ -27,9 +27,9 @@ use crate::address::{ProviderAddr, ProviderSource, Tool, clean_path};
 use crate::config::root_module::DEFAULT_WORKSPACE;
 use crate::config::scan::StatePlace;
 use crate::config::{Environment, RootModule, environment};
-use crate::disk::{self, Boundary, BoundaryError, DiskError, RootedPath};
+use crate::disk::{self, Boundary, BoundaryError, RootedPath};
 use crate::document::json::{self, JsonError};
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::failure::{Diagnostic, ExitCode};
 
 /// The maximum size of a state file in bytes.
 pub const MAX_BYTES: u64 = 512 << 20;
@@ -75,34 +75,6 @@ impl StateAddresses {
         match self {
             Self::Literal => addr,
             Self::Translated => addr.on_registry_of(Tool::Tofu).unwrap_or(addr),
-        }
-    }
-}
-
-#[derive(Debug, thiserror::Error)]
-pub enum StateError {
-    #[error("cannot read the state file `{}`", path.display())]
-    Unreadable { path: PathBuf, source: BoundaryError },
-    #[error("cannot find the state, because `{}` is a link or names no workspace", path.display())]
-    Workspace { path: PathBuf },
-    #[error(transparent)]
-    Backend(#[from] DiskError),
-    #[error("the state file `{}` is invalid", path.display())]
-    Broken { path: PathBuf, source: JsonError },
-    #[error("the state file `{}` has the invalid provider address `{}`", path.display(), text.escape_default())]
-    Address { path: PathBuf, text: String },
-}
-
-impl Classify for StateError {
-    fn classify(&self) -> Classification {
-        match self {
-            Self::Unreadable { .. } => ExitCode::Local.into(),
-            Self::Workspace { .. } => ExitCode::Local.hint("remove it, or set `TF_WORKSPACE`"),
-            Self::Backend(error) => error.classify(),
-            Self::Broken { path, .. } | Self::Address { path, .. } => ExitCode::Local.hint(format!(
-                "restore `{0}` from a backup, e.g. `{0}.backup`, or move it elsewhere if it is not needed",
-                path.display()
-            )),
         }
     }
 }
@@ -165,6 +137,14 @@ const SHOWN: usize = 200;
 /// A stranger's state can have any number of legacy addresses, and each warning names the file.
 const MOST_WARNINGS: usize = 100;
 
+/// The error for a state file whose content has this `problem`.
+fn damaged(path: &Path, problem: &str) -> Diagnostic {
+    let path = path.display();
+    ExitCode::Local.error(format!("the state file `{path}` {problem}")).hint(format!(
+        "restore `{path}` from a backup, e.g. `{path}.backup`, or move it elsewhere if it is not needed"
+    ))
+}
+
 /// Reads the providers of the resources in the state file at `path`, which must not be outside of
 /// `within`. A missing or empty file has none.
 ///
@@ -173,20 +153,21 @@ pub fn providers_in_state(
     path: &Path,
     within: &Boundary,
     tool: Tool,
-) -> Result<StateProviders, StateError> {
+) -> Result<StateProviders, Diagnostic> {
     let bytes = match within.read_capped(path, MAX_BYTES) {
         Ok(bytes) => bytes,
         Err(BoundaryError::Unreadable(error)) if error.kind() == io::ErrorKind::NotFound => {
             return Ok(StateProviders::default());
         }
-        Err(source) => {
-            return Err(StateError::Unreadable { path: path.to_owned(), source });
+        Err(cause) => {
+            let message = format!("cannot read the state file `{}`", path.display());
+            return Err(ExitCode::Local.error(message).caused_by(&cause));
         }
     };
     if bytes.trim_ascii().is_empty() {
         return Ok(StateProviders::default());
     }
-    let broken = |source| StateError::Broken { path: path.to_owned(), source };
+    let broken = |cause| damaged(path, "is invalid").caused_by(&cause);
     let header: StateHeader = json::from_slice(&bytes).map_err(broken)?;
     let Some(version) = header.version else {
         return Ok(only_warning(format!("`{}` has no format version", path.display())));
@@ -217,7 +198,7 @@ pub fn providers_in_state(
 pub fn state_files(
     root: &RootModule,
     backend: Option<&StatePlace>,
-) -> Result<BTreeSet<Option<PathBuf>>, StateError> {
+) -> Result<BTreeSet<Option<PathBuf>>, Diagnostic> {
     let mut files = files_of_backend(root, backend)?;
     if let Some(saved) = saved_state_place(&root.data_dir)? {
         files.extend(files_of_backend(root, Some(&saved))?);
@@ -229,7 +210,7 @@ pub fn state_files(
 fn files_of_backend(
     root: &RootModule,
     backend: Option<&StatePlace>,
-) -> Result<BTreeSet<Option<PathBuf>>, StateError> {
+) -> Result<BTreeSet<Option<PathBuf>>, Diagnostic> {
     let usual = StatePlace::default();
     let StatePlace::Local { path, workspace_dir } = backend.unwrap_or(&usual) else {
         return Ok([None].into());
@@ -239,7 +220,14 @@ fn files_of_backend(
         text.as_deref().filter(|it| !it.is_empty()).unwrap_or(usual).nfc().collect()
     };
     let dir = named(workspace_dir, WORKSPACES_DIR);
-    let unknown = |_| StateError::Workspace { path: root.workspace_file().unchecked().to_owned() };
+    let unknown = |_| {
+        let file = root.workspace_file();
+        let message = format!(
+            "cannot find the state, because `{}` is a link or names no workspace",
+            file.unchecked().display()
+        );
+        ExitCode::Local.error(message).hint("remove it, or set `TF_WORKSPACE`")
+    };
     let selected = root.workspace().map_err(unknown)?;
     // With a backend, `init` replaces a selected workspace that does not exist.
     let is_replaced = backend.is_some()
@@ -265,7 +253,7 @@ fn in_repository(root: &RootModule, path: &str) -> Option<PathBuf> {
 }
 
 /// Where the local state is according to the backend that `init` has saved in `data_dir`.
-fn saved_state_place(data_dir: &RootedPath) -> Result<Option<StatePlace>, StateError> {
+fn saved_state_place(data_dir: &RootedPath) -> Result<Option<StatePlace>, Diagnostic> {
     let path = data_dir.join(STATE_FILE);
     if path.unchecked().symlink_metadata().is_err() {
         return Ok(None);
@@ -275,8 +263,7 @@ fn saved_state_place(data_dir: &RootedPath) -> Result<Option<StatePlace>, StateE
     if bytes.trim_ascii().is_empty() {
         return Ok(None);
     }
-    local_backend(&bytes)
-        .map_err(|source| StateError::Broken { path: path.unchecked().to_owned(), source })
+    local_backend(&bytes).map_err(|cause| damaged(path.unchecked(), "is invalid").caused_by(&cause))
 }
 
 fn local_backend(saved: &[u8]) -> Result<Option<StatePlace>, JsonError> {
@@ -297,12 +284,12 @@ fn collect(
     path: &Path,
     tool: Tool,
     texts: &BTreeSet<String>,
-) -> Result<StateProviders, StateError> {
+) -> Result<StateProviders, Diagnostic> {
     let (mut providers, mut warnings) = (BTreeSet::new(), Vec::new());
     for text in texts {
-        let invalid = || StateError::Address {
-            path: path.to_owned(),
-            text: text.chars().take(SHOWN).collect(),
+        let invalid = || {
+            let text: String = text.chars().take(SHOWN).collect();
+            damaged(path, &format!("has the invalid provider address `{}`", text.escape_default()))
         };
         let config = after_modules(text).ok_or_else(invalid)?;
         let address = config.strip_prefix("provider[").and_then(quoted).map(|(it, _)| it);
@@ -381,7 +368,7 @@ mod tests {
         assert_eq!(selected("."), of(""));
     }
 
-    fn state(text: &str) -> Result<StateProviders, StateError> {
+    fn state(text: &str) -> Result<StateProviders, Diagnostic> {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join(STATE_FILE);
         std::fs::write(&path, text).unwrap();
@@ -490,7 +477,7 @@ mod tests {
     fn broken_states_are_errors_with_advice() {
         for text in ["{", "[]", r#"{"version": 4, "resources": {}}"#, r#"{"version": "x"}"#] {
             let error = state(text).unwrap_err();
-            assert!(matches!(error, StateError::Broken { .. }), "{text}");
+            assert!(error.to_string().ends_with("is invalid"), "{text}");
             assert_eq!(error.hints().len(), 1);
         }
     }

@@ -20,6 +20,8 @@ pub struct Boundary {
     package: Option<PathBuf>,
     /// Whether [`Self::read_linked`] follows links that lead outside.
     is_checkout: bool,
+    /// Whether a configuration chose this directory outside its repository.
+    is_external: bool,
 }
 
 /// A file that was read wherever its links lead.
@@ -62,12 +64,24 @@ impl Boundary {
     pub fn of(dir: &Path) -> Self {
         // A missing directory has no contents to protect.
         let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
-        Self { dir, closed: Vec::new(), package: None, is_checkout: false }
+        Self { dir, closed: Vec::new(), package: None, is_checkout: false, is_external: false }
     }
 
     /// Creates the boundary of the user's own files, whose links may lead anywhere.
     pub fn of_checkout(dir: &Path) -> Self {
         Self { is_checkout: true, ..Self::of(dir) }
+    }
+
+    /// This boundary, for a directory outside the repository that a configuration refers to.
+    #[must_use]
+    pub fn external(self) -> Self {
+        Self { is_external: true, ..self }
+    }
+
+    /// Whether errors may show lines of the file at `path`, which is inside. A link may lead to a
+    /// file of another kind, such as one with the values of variables (promise 5).
+    pub fn may_quote(&self, path: &Path) -> bool {
+        !self.is_external && !path.is_symlink()
     }
 
     /// This boundary, for downloaded files in it.

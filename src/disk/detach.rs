@@ -11,6 +11,7 @@ use std::fs;
 use std::path::{Component, Path, PathBuf};
 
 use crate::disk::{DiskError, RootedPath};
+use crate::failure::{Diagnostic, ExitCode};
 
 /// The maximum number of files and directories to copy, and of broken links among them.
 const MOST_COPIES: usize = 100_000;
@@ -18,26 +19,10 @@ const MOST_COPIES: usize = 100_000;
 /// The maximum size of the copies.
 const MOST_BYTES: u64 = 2 << 30;
 
-/// Why a directory cannot be made independent.
-#[derive(Debug, thiserror::Error)]
-pub enum DetachError {
-    /// A link points outside the tree, or to a directory that contains it.
-    #[error("the link `{}` points outside the package or loops", link.display())]
-    Link {
-        /// Relative to the directory.
-        link: PathBuf,
-    },
-    /// There are too many copies, or they are too large.
-    #[error("copying the targets of its links would exceed {MOST_COPIES} files or {} GiB", MOST_BYTES >> 30)]
-    TooMany,
-    #[error(transparent)]
-    Disk(#[from] DiskError),
-}
-
 /// Makes `part`, a directory in the tree `whole` or the tree itself, independent of its location.
 /// Links to other parts of the tree become copies of their targets. Links that stay in `part` are
 /// kept, and so are broken links that stay in the tree.
-pub fn detach(whole: &Path, part: &RootedPath) -> Result<(), DetachError> {
+pub fn detach(whole: &Path, part: &RootedPath) -> Result<(), Diagnostic> {
     let real = |dir: &Path| dir.canonicalize().map_err(DiskError::on("read the directory", dir));
     let (whole, part) = (real(whole)?, real(part.checked()?)?);
     let mut detaching =
@@ -56,7 +41,7 @@ struct Detaching<'p> {
 
 impl Detaching<'_> {
     /// Processes the links in a directory of the part.
-    fn settle(&mut self, dir: &Path) -> Result<(), DetachError> {
+    fn settle(&mut self, dir: &Path) -> Result<(), Diagnostic> {
         for path in entries(dir)? {
             if path.is_symlink() {
                 self.settle_link(dir, &path)?;
@@ -67,7 +52,7 @@ impl Detaching<'_> {
         Ok(())
     }
 
-    fn settle_link(&mut self, dir: &Path, link: &Path) -> Result<(), DetachError> {
+    fn settle_link(&mut self, dir: &Path, link: &Path) -> Result<(), Diagnostic> {
         let text = fs::read_link(link).map_err(DiskError::on("read the link", link))?;
         let stays_in = |root| dir.strip_prefix(root).is_ok_and(|dir| stays(dir, &text));
         if stays_in(self.part) {
@@ -85,7 +70,7 @@ impl Detaching<'_> {
     }
 
     /// Copies the target of a link, following all links in it.
-    fn copy(&mut self, from: PathBuf, to: &Path, link: &Path) -> Result<(), DetachError> {
+    fn copy(&mut self, from: PathBuf, to: &Path, link: &Path) -> Result<(), Diagnostic> {
         let found = from.metadata().map_err(DiskError::on("access", &from))?;
         self.count(1, if found.is_file() { found.len() } else { 0 })?;
         if found.is_file() {
@@ -114,18 +99,22 @@ impl Detaching<'_> {
         Ok(())
     }
 
-    fn count(&mut self, copies: usize, bytes: u64) -> Result<(), DetachError> {
+    fn count(&mut self, copies: usize, bytes: u64) -> Result<(), Diagnostic> {
         self.copies += copies;
         self.bytes = self.bytes.saturating_add(bytes);
         if self.copies > MOST_COPIES || self.bytes > MOST_BYTES {
-            return Err(DetachError::TooMany);
+            return Err(ExitCode::Verification.error(format!(
+                "copying the targets of its links would exceed {MOST_COPIES} files or {} GiB",
+                MOST_BYTES >> 30
+            )));
         }
         Ok(())
     }
 
-    fn refused(&self, link: &Path) -> DetachError {
-        let link = link.strip_prefix(self.part).unwrap_or(link).to_owned();
-        DetachError::Link { link }
+    fn refused(&self, link: &Path) -> Diagnostic {
+        let link = link.strip_prefix(self.part).unwrap_or(link).display();
+        ExitCode::Verification
+            .error(format!("the link `{link}` points outside the package or loops"))
     }
 }
 
@@ -167,7 +156,7 @@ mod tests {
     use std::os::unix::fs::symlink;
 
     /// A tree with `part/deep`, `other/more` and the file `shared`, and links in `part/deep`.
-    fn detached(links: &[(&str, &str)]) -> (tempfile::TempDir, Result<(), DetachError>) {
+    fn detached(links: &[(&str, &str)]) -> (tempfile::TempDir, Result<(), Diagnostic>) {
         let root = tempfile::tempdir().unwrap();
         let deep = root.path().join("part/deep");
         fs::create_dir_all(&deep).unwrap();
@@ -237,7 +226,7 @@ mod tests {
         large.set_len(MOST_BYTES + 1).unwrap();
         symlink("../other/large", root.path().join("part/l")).unwrap();
         let result = detach(root.path(), &RootedPath::new(root.path()).join("part"));
-        assert!(matches!(result, Err(DetachError::TooMany)));
+        assert!(result.unwrap_err().to_string().contains("would exceed"));
     }
 
     #[test]
@@ -248,7 +237,7 @@ mod tests {
             symlink("../other", root.path().join(format!("part/{number}"))).unwrap();
         }
         let result = detach(root.path(), &RootedPath::new(root.path()).join("part"));
-        assert!(matches!(result, Err(DetachError::TooMany)));
+        assert!(result.unwrap_err().to_string().contains("would exceed"));
     }
 
     #[test]
@@ -257,6 +246,6 @@ mod tests {
         symlink("..", root.path().join("other/more/up")).unwrap();
         symlink("../other", root.path().join("part/l")).unwrap();
         let result = detach(root.path(), &RootedPath::new(root.path()).join("part"));
-        assert!(matches!(result, Err(DetachError::Link { .. })));
+        assert!(result.unwrap_err().to_string().starts_with("the link"));
     }
 }

@@ -58,7 +58,7 @@ pub use boundary::{Boundary, BoundaryError, LinkedFile};
 pub use case::ignores_case;
 pub use copy::{copy_hashed, copy_into};
 pub use copy_tree::{CopyOptions, Placement, copy_tree, copy_tree_hashed};
-pub use detach::{DetachError, detach, lookups};
+pub use detach::{detach, lookups};
 pub use digest::{sha256, sha256_of_path};
 pub use directory::{
     TempDir, create_dir_all, is_incomplete, move_dir, relocate, remove_dir_all, rename_dir,

@@ -5,14 +5,17 @@
 //! - *Nesting that exhausts the stack*: refused by the parser beyond a fixed depth, and the parser
 //!   runs on a large stack.
 //! - *References and functions*, to read something else: only constants are evaluated.
-//! - *A file full of problems*, to waste time: locations are computed in one pass over the text.
+//! - *A file full of problems*, to waste time: only the first ones are reported.
 
 use std::error::Error;
 use std::fmt;
 
 use super::deep_stack::on_deep_stack;
 use super::hcl::{self, Attribute, Body, Constant, Expression, SyntaxError};
-use crate::failure::{Classification, Classify, ExitCode, Hint, Problems, with_causes};
+use crate::failure::{
+    Classification, Classify, Diagnostic, ExitCode, Hint, Position, Problems, Snippet, SourceText,
+    with_causes,
+};
 
 /// The file cannot be used at all, like a lock file with any problem (facts/providers 5.7). Contains
 /// all problems, in the order of the file.
@@ -23,12 +26,27 @@ pub struct HclFileError {
     messages: Problems,
 }
 
+impl HclFileError {
+    fn new(problems: Vec<HclProblem>) -> Self {
+        let messages = problems.iter().map(|it| (it.to_string(), it.snippet.clone())).collect();
+        Self { problems, messages }
+    }
+
+    /// The same error without lines of the file, if that `is_link`. A link may lead to a file of
+    /// another kind, such as one with the values of variables (promise 5).
+    #[must_use]
+    pub fn unquoted_if(self, is_link: bool) -> Self {
+        let unquoted = |problem| HclProblem { snippet: None, ..problem };
+        if is_link { Self::new(self.problems.into_iter().map(unquoted).collect()) } else { self }
+    }
+}
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HclProblem {
-    pub line: usize,
-    /// The column in characters, counted from 1.
-    pub column: usize,
+    pub position: Position,
     pub refusal: Refusal,
+    /// `None` if the file must not be quoted.
+    snippet: Option<Snippet>,
 }
 
 /// What is wrong, and what to do about it.
@@ -58,29 +76,35 @@ impl<T: Into<String>> From<T> for Refusal {
 /// Accepts a byte order mark, both kinds of line ends and comments.
 pub(super) fn read_hcl_file<T: Send>(
     text: &str,
-    conflict_hint: &str,
+    conflict_hint: Hint,
     read: impl FnOnce(&Body<'_>, &mut Refusals) -> T + Send,
 ) -> Result<T, HclFileError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let source = SourceText::new(text);
+    let no_problems = || Refusals { source: source.clone(), problems: Vec::new() };
+    let only = |(at, refusal): (usize, Refusal)| {
+        let mut refusals = no_problems();
+        refusals.add(at, refusal);
+        refusals.into_error()
+    };
     let read = on_deep_stack(|| {
-        let body = hcl::scan(text).map_err(|error| bad_syntax(text, &error, conflict_hint))?;
-        let mut refusals = Refusals::default();
+        let body =
+            hcl::scan(text).map_err(|error| only(bad_syntax(text, &error, conflict_hint)))?;
+        let mut refusals = no_problems();
         let read = read(&body, &mut refusals);
-        if refusals.0.is_empty() { Ok(read) } else { Err(refusals.placed_in(text)) }
+        if refusals.problems.is_empty() { Ok(read) } else { Err(refusals.into_error()) }
     });
     read.unwrap_or_else(|error| {
-        let refusal = syntax(&format!("cannot start a thread to read it: {error}"));
-        Err(Refusals(vec![(0, refusal)]).placed_in(text))
+        Err(only((0, syntax(&format!("cannot start a thread to read it: {error}")))))
     })
 }
 
-/// Reports a merge conflict as such instead of as a syntax error.
-fn bad_syntax(text: &str, error: &SyntaxError, conflict_hint: &str) -> HclFileError {
+/// The offset and text of a syntax error. Reports a merge conflict as such.
+fn bad_syntax(text: &str, error: &SyntaxError, conflict_hint: Hint) -> (usize, Refusal) {
     let Some(at) = conflict(text) else {
-        return Refusals(vec![(error.at, syntax(error.problem))]).placed_in(text);
+        return (error.at, syntax(error.problem));
     };
-    let refusal = Refusal::from("the file has an unresolved merge conflict");
-    Refusals(vec![(at, refusal.with_hint(conflict_hint))]).placed_in(text)
+    (at, Refusal::from("the file has an unresolved merge conflict").with_hint(conflict_hint))
 }
 
 /// The offset of the first line with a marker from a failed `git` merge.
@@ -97,19 +121,28 @@ fn syntax(problem: &str) -> Refusal {
 /// How many problems are reported. A stranger's file can have any number.
 const MOST: usize = 100;
 
-/// The problems found so far, with their offsets.
-#[derive(Default)]
-pub(super) struct Refusals(Vec<(usize, Refusal)>);
+/// The problems found so far in a text.
+pub(super) struct Refusals {
+    source: SourceText,
+    problems: Vec<HclProblem>,
+}
 
 impl Refusals {
     pub(super) fn add(&mut self, at: usize, refusal: impl Into<Refusal>) {
-        if self.0.len() < MOST {
-            self.0.push((at, refusal.into()));
+        if self.problems.len() < MOST {
+            let position = self.source.position(at);
+            let snippet = Some(self.source.snippet(position));
+            self.problems.push(HclProblem { position, refusal: refusal.into(), snippet });
         }
     }
 
     pub(super) fn len(&self) -> usize {
-        self.0.len()
+        self.problems.len()
+    }
+
+    /// The number of the line with the offset `at`.
+    pub(super) fn line(&self, at: usize) -> usize {
+        self.source.position(at).line
     }
 
     /// The value of an argument; `None` if it is refused.
@@ -175,19 +208,9 @@ impl Refusals {
         Some(items.into_iter().zip(places).collect())
     }
 
-    /// Converts the offsets to lines and columns, in one pass over the text.
-    fn placed_in(mut self, text: &str) -> HclFileError {
-        self.0.sort_by_key(|(offset, _)| *offset);
-        let (mut line, mut column, mut reached) = (1, 1, 0);
-        let mut problems = Vec::with_capacity(self.0.len());
-        for (offset, refusal) in self.0 {
-            for c in text.get(reached..offset).unwrap_or_default().chars() {
-                (line, column) = if c == '\n' { (line + 1, 1) } else { (line, column + 1) };
-            }
-            reached = offset;
-            problems.push(HclProblem { line, column, refusal });
-        }
-        HclFileError { messages: Problems::of(&problems), problems }
+    fn into_error(mut self) -> HclFileError {
+        self.problems.sort_by_key(|problem| problem.position);
+        HclFileError::new(self.problems)
     }
 }
 
@@ -213,7 +236,8 @@ fn describe(expression: &Expression) -> &'static str {
 
 impl fmt::Display for HclProblem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}, column {}: {}", self.line, self.column, self.refusal.text)
+        let Position { line, column } = self.position;
+        write!(f, "line {line}, column {column}: {}", self.refusal.text)
     }
 }
 
@@ -242,22 +266,19 @@ impl Classify for HclFileError {
         }
         ExitCode::Local.hints(hints.into_iter().cloned())
     }
+
+    fn to_diagnostic(&self) -> Diagnostic {
+        let error = Diagnostic::from_error(ExitCode::Local, self).with_hints(self.hints());
+        match &self.problems[..] {
+            [only] => error.with_snippet(only.snippet.clone()),
+            [..] => error,
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn offsets_become_lines_and_columns() {
-        let placed = |text: &str, offsets: &[usize]| {
-            let refusals = offsets.iter().map(|at| (*at, "x".into())).collect();
-            let problems = Refusals(refusals).placed_in(text).problems;
-            problems.iter().map(|it| (it.line, it.column)).collect::<Vec<_>>()
-        };
-        assert_eq!(placed("a\né=b\n", &[0, 2, 4, 4]), [(1, 1), (2, 1), (2, 2), (2, 2)]);
-        assert_eq!(placed("", &[0]), [(1, 1)]);
-    }
 
     #[test]
     fn conflict_markers_are_found() {

@@ -2,9 +2,10 @@
 
 use std::error::Error;
 use std::fmt;
-use std::path::PathBuf;
+use std::path::Path;
+use std::sync::Arc;
 
-use crate::failure::{Classification, Classify, ExitCode, Hint, Problems};
+use crate::failure::{Classification, Classify, ExitCode, Hint, Problem, Problems, Snippet};
 
 /// An error as the user sees it: exit code, message, causes, hints and location.
 ///
@@ -23,21 +24,33 @@ struct Inner {
     message: String,
     cause: Option<Diagnostic>,
     /// Not empty if this is a [`Problems`].
-    problems: Vec<String>,
+    problems: Vec<Problem>,
+    snippet: Option<Snippet>,
     location: Option<Location>,
     citation: Option<Citation>,
     scope: Option<Scope>,
 }
 
 /// A position in a file.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Location {
     /// As it is shown to the user.
-    pub file: PathBuf,
+    pub file: Arc<Path>,
     /// Starts at 1.
     pub line: usize,
-    /// Starts at 1.
+    /// Starts at 1, and counts characters.
     pub column: Option<usize>,
+    /// Whether a link leads to the file from the repository, which does not contain it.
+    pub is_outside: bool,
+    /// The line itself; `None` if the file must not be quoted.
+    pub snippet: Option<Snippet>,
+}
+
+impl Location {
+    /// A whole line, without its text.
+    pub fn new(file: impl AsRef<Path>, line: usize) -> Self {
+        Self { file: file.as_ref().into(), line, column: None, is_outside: false, snippet: None }
+    }
 }
 
 /// How a message ends with its location.
@@ -75,6 +88,7 @@ impl ExitCode {
             message: message.into(),
             cause: None,
             problems: Vec::new(),
+            snippet: None,
             location: None,
             citation: None,
             scope: None,
@@ -98,7 +112,7 @@ impl Diagnostic {
         let known = cause.downcast_ref::<Self>().cloned();
         let mut copy = known.unwrap_or_else(|| Self::from_error(self.0.kind, cause));
         if let Some(problems) = cause.downcast_ref::<Problems>() {
-            copy.0.problems = problems.messages().to_vec();
+            copy.0.problems.clone_from(&problems.0);
         }
         self.0.cause = Some(copy);
         self
@@ -150,16 +164,23 @@ impl Diagnostic {
 
     /// Sets the location, without changing the message.
     #[must_use]
-    pub fn at(mut self, location: impl Into<Location>) -> Self {
-        self.0.location = Some(location.into());
+    pub fn at(mut self, location: &Location) -> Self {
+        self.0.location = Some(location.clone());
         self
     }
 
     /// Sets the location, and ends the message with it.
     #[must_use]
-    pub fn citing(mut self, location: impl Into<Location>, citation: Citation) -> Self {
+    pub fn citing(mut self, location: &Location, citation: Citation) -> Self {
         self.0.citation = Some(citation);
         self.at(location)
+    }
+
+    /// Sets the line of a file to show below the message and its causes.
+    #[must_use]
+    pub fn with_snippet(mut self, snippet: Option<Snippet>) -> Self {
+        self.0.snippet = snippet;
+        self
     }
 
     /// Sets what the error affects.
@@ -189,13 +210,18 @@ impl Diagnostic {
         self.0.location.as_ref()
     }
 
+    /// The line of a file that this message is about; a cause may have its own.
+    pub fn snippet(&self) -> Option<&Snippet> {
+        self.0.snippet.as_ref()
+    }
+
     /// The scope of this message; a cause may have its own.
     pub fn scope(&self) -> Option<&Scope> {
         self.0.scope.as_ref()
     }
 
     /// The single problems, if this cause was made from [`Problems`].
-    pub fn problems(&self) -> &[String] {
+    pub fn problems(&self) -> &[Problem] {
         &self.0.problems
     }
 
@@ -270,8 +296,8 @@ mod tests {
     fn context_keeps_the_exit_code_and_the_hints() {
         let cause = std::io::Error::other("reset");
         let error = ExitCode::Remote.error("no response").caused_by(&cause).hint("try again");
-        let location = Location { file: "main.tf".into(), line: 3, column: None };
-        let error = error.context("cannot install").citing(location, Citation::Parentheses);
+        let location = Location::new("main.tf", 3);
+        let error = error.context("cannot install").citing(&location, Citation::Parentheses);
         assert_eq!(with_causes(&error), "cannot install (main.tf:3): no response: reset");
         assert_eq!(error.classify(), ExitCode::Remote.hint("try again"));
     }

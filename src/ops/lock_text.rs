@@ -81,6 +81,7 @@ impl LockText {
         source: HclFileError,
     ) -> LockFileError {
         let Some(outside) = self.outside else {
+            let source = source.unquoted_if(path.is_symlink());
             return LockFileError::Invalid { name, path: path.to_owned(), source };
         };
         let error = ExitCode::Local.error(format!("the lock file `{}` is invalid", path.display()));

@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 
 use crate::disk::{self, DiskError};
 use crate::document::PackageId;
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::hash::{HashScheme, PackageHash};
 
-use super::h1::{DirectoryHashError, h1_of_directory};
+use super::h1::h1_of_directory;
 use super::plugin_name::is_plugin_name;
 use super::verified::LockMatch;
 
@@ -24,37 +24,17 @@ pub struct UnpackedPackage {
     h1: PackageHash,
 }
 
-/// Why a directory is not a package.
-#[derive(Debug, thiserror::Error)]
-pub enum UnpackedPackageError {
-    #[error("`{}` has no executable named `terraform-provider-{ty}`", path.display())]
-    NoExecutable { path: PathBuf, ty: String },
-    #[error(transparent)]
-    Disk(#[from] DiskError),
-    #[error(transparent)]
-    Hash(#[from] DirectoryHashError),
-}
-
-impl Classify for UnpackedPackageError {
-    fn classify(&self) -> Classification {
-        match self {
-            Self::NoExecutable { path, .. } => ExitCode::Verification.hint(format!(
-                "put the package's files directly into `{}`, or remove that directory",
-                path.display()
-            )),
-            Self::Disk(source) => source.classify(),
-            Self::Hash(source) => source.classify(),
-        }
-    }
-}
-
 impl UnpackedPackage {
     /// Accepts the directory `path` for package `id` if it contains the plugin. Blocks, and reads
     /// all files.
-    pub fn examine(id: PackageId, path: PathBuf) -> Result<Self, UnpackedPackageError> {
+    pub fn examine(id: PackageId, path: PathBuf) -> Result<Self, Diagnostic> {
         if plugin_in(&path, id.addr.ty())?.is_none() {
-            let ty = id.addr.ty().to_owned();
-            return Err(UnpackedPackageError::NoExecutable { path, ty });
+            let (dir, ty) = (path.display(), id.addr.ty());
+            return Err(ExitCode::Verification
+                .error(format!("`{dir}` has no executable named `terraform-provider-{ty}`"))
+                .hint(format!(
+                    "put the package's files directly into `{dir}`, or remove that directory"
+                )));
         }
         let h1 = h1_of_directory(&path)?;
         Ok(Self { id, path, h1 })
@@ -113,7 +93,7 @@ mod tests {
         }
         std::fs::create_dir(root.path().join("terraform-provider-net")).unwrap();
         let refused = examine().unwrap_err();
-        assert!(matches!(refused, UnpackedPackageError::NoExecutable { .. }));
+        assert!(refused.to_string().contains("has no executable"));
         std::fs::write(root.path().join("terraform-provider-net_v1.0.0"), "").unwrap();
         assert!(examine().is_ok());
     }
@@ -125,7 +105,7 @@ mod tests {
         std::fs::write(root.path().join("terraform-provider-net"), "").unwrap();
         std::os::unix::fs::symlink("/", root.path().join("link")).unwrap();
         let refused = UnpackedPackage::examine(id(), root.path().to_owned());
-        assert!(matches!(refused, Err(UnpackedPackageError::Hash(_))));
+        assert!(refused.unwrap_err().to_string().ends_with("is not a regular file"));
     }
 
     #[test]

@@ -38,15 +38,14 @@ pub use archive_error::ArchiveError;
 pub use arriving::{Arrival, ArrivedContents, ArrivingArchive};
 pub use authenticate::{Expectation, Mismatch, RegistryExpectation, Reported, authenticate};
 pub use certificate::Unfit;
-pub use directory::{UnpackedPackage, UnpackedPackageError, plugin_in};
+pub use directory::{UnpackedPackage, plugin_in};
 pub use expired_keys::ExpiredKeys;
 pub use h1::{DirectoryHashError, h1_of_directory, h1_of_zip};
 pub use keyring::KeyTextError;
 pub use module::{
-    ChecksumSource, ChecksumTextError, FormatChoice, ModuleArchiveError, ModuleChecksum,
-    ModuleFilesError, ModuleFormat, ModuleHashes, ModuleLimits, ModulePackError, ModuleTarget,
-    are_within, check_placeable, check_size, digest_of_module, has_links, hash_of_module,
-    pack_module, unpack_module,
+    ChecksumSource, FormatChoice, ModuleArchiveError, ModuleChecksum, ModuleFilesError,
+    ModuleFormat, ModuleHashes, ModuleLimits, ModuleTarget, are_within, check_placeable,
+    check_size, digest_of_module, has_links, hash_of_module, pack_module, unpack_module,
 };
 pub use openpgp::{Expired, Signer, fingerprints, revoked_keys, verify_detached};
 pub use plugin_name::is_plugin_name;

@@ -9,9 +9,12 @@ use url::Url;
 
 use crate::address::Hostname;
 use crate::document::JsonError;
-use crate::failure::{Diagnostic, Scope};
-use crate::http::{Answer, Client, GetRequest, RetryPolicy, SpecifiedBy, is_same_realm};
-use crate::registry::{CallError, DiscoveryClient, DiscoveryError, RegistryKind};
+use crate::failure::{Diagnostic, ExitCode, ResultExt, Scope, hint};
+use crate::http::{
+    Answer, Client, GetRequest, RetryPolicy, SpecifiedBy, allow_hint, is_same_realm, place_of,
+};
+use crate::registry::registry_error::{protocol_violation, token_hint};
+use crate::registry::{DiscoveryClient, RegistryKind};
 use crate::secret::RedactedUrl;
 
 /// Calls registries of one kind.
@@ -59,18 +62,18 @@ fn below(service: &Url, path: &str) -> Url {
 
 impl Caller {
     /// Makes a call. Any HTTP status counts as an answer.
-    pub(super) fn call<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Reply, CallError>> {
+    pub(super) fn call<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Reply, Diagnostic>> {
         // Boxed, because the nested futures would otherwise exceed the compiler's limit for type
         // depth.
         self.answer(call).boxed()
     }
 
-    async fn answer(&self, call: Call<'_>) -> Result<Reply, CallError> {
-        let base = self.base(call.host).await;
-        let (base, by) = base.map_err(|source| CallError::Discovery {
-            kind: self.kind,
-            host: call.host.clone(),
-            source: Diagnostic::from(source).with_scope(Scope::Host),
+    async fn answer(&self, call: Call<'_>) -> Result<Reply, Diagnostic> {
+        let (base, by) = self.base(call.host).await.map_err(|error| {
+            let (kind, host) = (self.kind.of_one(), call.host);
+            error
+                .with_scope(Scope::Host)
+                .context(format!("cannot find the {kind} registry of `{host}`"))
         })?;
         let asked = below(&base, &call.path);
         if by == SpecifiedBy::User {
@@ -99,17 +102,12 @@ impl Caller {
         url: &Url,
         what: &str,
         cap: u64,
-    ) -> Result<Vec<u8>, CallError> {
+    ) -> Result<Vec<u8>, Diagnostic> {
         let request = GetRequest::new(url.clone(), cap);
         let answer = self.get(request, SpecifiedBy::Others, what).await?;
         match answer.status {
             200 => Ok(answer.body),
-            status => Err(CallError::Status {
-                what: what.to_owned(),
-                url: RedactedUrl::of(&answer.final_url),
-                status,
-                expected: &[200],
-            }),
+            _ => Err(unexpected_status(&answer, what, &[200])),
         }
     }
 
@@ -118,18 +116,14 @@ impl Caller {
         request: GetRequest<'_>,
         by: SpecifiedBy,
         what: &str,
-    ) -> Result<Answer, CallError> {
+    ) -> Result<Answer, Diagnostic> {
         let request = GetRequest { retry: self.retry, ..request };
         let http = self.http.specified_by(by);
-        let sent = http.get(&request).await;
-        sent.map_err(|source| CallError::Request {
-            what: what.to_owned(),
-            source: Box::new(source),
-        })
+        http.get(&request).await.with_context(|| format!("cannot get {what}"))
     }
 
     /// The URL of the service, and who named it.
-    async fn base(&self, host: &Hostname) -> Result<(Url, SpecifiedBy), Arc<DiscoveryError>> {
+    async fn base(&self, host: &Hostname) -> Result<(Url, SpecifiedBy), Diagnostic> {
         let services = self.discovery.services(host).await?;
         let mut base = services.url(self.kind.service())?;
         let own = host.url("/");
@@ -160,29 +154,51 @@ impl Reply {
     }
 
     /// Refuses all other statuses.
-    pub(super) fn expect(&self, expected: &'static [u16]) -> Result<(), CallError> {
+    pub(super) fn expect(&self, expected: &'static [u16]) -> Result<(), Diagnostic> {
         match self.answer.status {
             status if expected.contains(&status) => Ok(()),
-            status @ (401 | 403) if !self.allows_token => {
-                Err(CallError::Withheld { host: self.host.clone(), url: self.url(), status })
-            }
-            status @ (401 | 403) => Err(CallError::Unauthorized {
-                host: self.host.clone(),
-                url: self.url(),
-                status,
-                token_sent: self.answer.token_sent,
-            }),
-            status => Err(CallError::Status {
-                what: self.what.clone(),
-                url: self.url(),
-                status,
-                expected,
-            }),
+            401 | 403 => Err(self.unauthorized()),
+            _ => Err(unexpected_status(&self.answer, &self.what, expected)),
         }
     }
 
-    /// The error for a body that cannot be parsed.
-    pub(super) fn malformed(&self, source: JsonError) -> CallError {
-        CallError::Malformed { what: self.what.clone(), url: self.url(), source }
+    fn unauthorized(&self) -> Diagnostic {
+        let host = &self.host;
+        let response = format!("{} from `{}`", self.answer.status, self.url());
+        let error = |problem| ExitCode::Authentication.error(format!("host `{host}` {problem}"));
+        if !self.allows_token {
+            let problem = format!(
+                "requires credentials ({response}), but none are sent to addresses that come from a mirror"
+            );
+            return error(problem).with_hints(place_of(&host.url("/")).map(|it| allow_hint(&it)));
+        }
+        if self.answer.token_sent {
+            let reason =
+                hint!("the token for `{host}` may have expired or lack access to this address");
+            return error(format!("rejected its credentials ({response})"))
+                .hint(reason.and(token_hint(host)));
+        }
+        error(format!("requires credentials ({response}), but none are configured"))
+            .hint(token_hint(host))
     }
+
+    /// The error for a body that cannot be parsed.
+    pub(super) fn malformed(&self, cause: &JsonError) -> Diagnostic {
+        let (what, url) = (&self.what, self.url());
+        protocol_violation(format!("the registry's answer for {what} (`{url}`) is malformed"))
+            .caused_by(cause)
+    }
+}
+
+/// The error for a status that has no meaning in the protocol.
+fn unexpected_status(answer: &Answer, what: &str, expected: &[u16]) -> Diagnostic {
+    let (status, url) = (answer.status, RedactedUrl::of(&answer.final_url));
+    let expected = expected.iter().map(ToString::to_string).collect::<Vec<_>>().join(" or ");
+    let message =
+        format!("the registry answered {status} for {what} (`{url}`), expected {expected}");
+    ExitCode::Remote.error(message).hint(match status {
+        429 => "the registry limits requests; try again later or with a lower `--jobs`",
+        300..=499 => "check the registry's URL, and that the address exists there",
+        _ => "the registry has a problem; try again later",
+    })
 }

@@ -12,11 +12,13 @@ use url::Url;
 use crate::address::{Hostname, Tool};
 use crate::auth::Credentials;
 use crate::config::{HostServices, ServiceValue};
+use crate::failure::{Diagnostic, ExitCode, ResultExt};
 use crate::http::{Answer, Client, GetRequest, Memo, RetryPolicy};
+use crate::registry::Services;
 use crate::registry::json_setting::json_of_setting;
 use crate::registry::media_type::media_type;
-use crate::registry::services::LOGIN;
-use crate::registry::{DiscoveryError, Services};
+use crate::registry::registry_error::token_hint;
+use crate::registry::services::{LOGIN, bad_discovery};
 use crate::secret::{RedactedUrl, Secret, hide_tokens_in_path};
 
 /// `terraform` and `tofu` refuse longer documents (facts/providers 1.9).
@@ -30,7 +32,7 @@ pub struct DiscoveryClient {
     overrides: BTreeMap<Hostname, HostServices>,
     max_redirects: usize,
     retry: RetryPolicy,
-    known: Memo<Hostname, Result<Arc<Services>, Arc<DiscoveryError>>>,
+    known: Memo<Hostname, Result<Arc<Services>, Diagnostic>>,
 }
 
 impl DiscoveryClient {
@@ -64,11 +66,8 @@ impl DiscoveryClient {
     /// attempt may take as long as the timeout.
     ///
     /// Status 404 is not an error: such a host offers no services.
-    pub async fn services(&self, host: &Hostname) -> Result<Arc<Services>, Arc<DiscoveryError>> {
-        let ask = || async {
-            let services = self.discover(host).await;
-            services.map(Arc::new).map_err(Arc::new)
-        };
+    pub async fn services(&self, host: &Hostname) -> Result<Arc<Services>, Diagnostic> {
+        let ask = || async { self.discover(host).await.map(Arc::new) };
         let answer = self.known.answer(host.clone(), ask).await;
         answer.as_ref().clone()
     }
@@ -82,7 +81,7 @@ impl DiscoveryClient {
         credentials.map(|credentials| credentials.token)
     }
 
-    async fn discover(&self, host: &Hostname) -> Result<Services, DiscoveryError> {
+    async fn discover(&self, host: &Hostname) -> Result<Services, Diagnostic> {
         let url = host.url("/.well-known/terraform.json");
         if let Some(services) = self.overrides.get(host) {
             tracing::info!(
@@ -97,7 +96,7 @@ impl DiscoveryClient {
         Ok(services.found_by(answer.hops))
     }
 
-    async fn ask(&self, host: &Hostname, url: Url) -> Result<Answer, DiscoveryError> {
+    async fn ask(&self, host: &Hostname, url: Url) -> Result<Answer, Diagnostic> {
         let token = self.token(host).await;
         let request = GetRequest {
             accept: Some("application/json"),
@@ -108,11 +107,9 @@ impl DiscoveryClient {
         };
         let by = self.http.rules().namer_of_registry(&host.url("/"));
         let http = self.http.specified_by(by);
-        let sent = http.get(&request).await;
-        sent.map_err(|source| DiscoveryError::Request {
-            host: host.clone(),
-            source: Box::new(source),
-        })
+        http.get(&request)
+            .await
+            .with_context(|| format!("cannot discover the services of `{host}`"))
     }
 }
 
@@ -123,33 +120,41 @@ fn text(value: &ServiceValue) -> Option<String> {
     }
 }
 
-fn read(host: &Hostname, answer: &Answer) -> Result<Services, DiscoveryError> {
+fn read(host: &Hostname, answer: &Answer) -> Result<Services, Diagnostic> {
     let (base, url) = (answer.final_url.clone(), RedactedUrl::of(&answer.final_url));
     match answer.status {
         200 => {}
         404 => return Ok(Services::new(host.clone(), base, BTreeMap::new())),
-        status @ (401 | 403) => {
-            return Err(DiscoveryError::Unauthorized { host: host.clone(), url, status });
-        }
         status => {
-            return Err(DiscoveryError::Status { host: host.clone(), url, status });
+            let message =
+                format!("`{host}` answered {status} to the service discovery request `{url}`");
+            if matches!(status, 401 | 403) {
+                return Err(ExitCode::Authentication.error(message).hint(token_hint(host)));
+            }
+            return Err(bad_discovery(host, format!("{message}, expected 200 or 404")));
         }
     }
     require_json(answer, &url)?;
     Services::parse(host.clone(), base, &answer.body)
-        .map_err(|source| DiscoveryError::Malformed { url, source })
+        .map_err(|cause| bad_document(&url, "is malformed").caused_by(&cause))
+}
+
+fn bad_document(url: &RedactedUrl, problem: &str) -> Diagnostic {
+    ExitCode::Remote
+        .error(format!("the service discovery document `{url}` {problem}"))
+        .hint(format!("if you run this registry, fix its response at `{url}`"))
 }
 
 /// The header must parse, and the media type must be exactly `application/json` (facts/providers
 /// 1.8).
-fn require_json(answer: &Answer, url: &RedactedUrl) -> Result<(), DiscoveryError> {
+fn require_json(answer: &Answer, url: &RedactedUrl) -> Result<(), Diagnostic> {
     let declared = answer.content_type.as_deref();
     let media_type = declared.and_then(media_type).unwrap_or_default();
     if media_type.eq_ignore_ascii_case("application/json") {
         return Ok(());
     }
     let got = declared.map_or_else(|| "none".to_owned(), |value| format!("`{value}`"));
-    Err(DiscoveryError::ContentType { url: url.clone(), got })
+    Err(bad_document(url, &format!("must have content type `application/json`, got {got}")))
 }
 
 #[cfg(test)]

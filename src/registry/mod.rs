@@ -1,16 +1,12 @@
 //! Clients for the registry protocols: service discovery, provider and module registries, network
 //! mirrors, OCI registries.
 mod call;
-mod call_error;
 mod discovery;
-mod discovery_error;
 mod json_setting;
 mod media_type;
 mod module_registry;
-mod module_registry_error;
 mod named_module;
 mod network_mirror;
-mod network_mirror_error;
 mod oci;
 mod protocol_support;
 mod provider_registry;
@@ -18,14 +14,10 @@ mod publication;
 mod registry_error;
 mod services;
 
-pub use call_error::CallError;
 pub use discovery::DiscoveryClient;
-pub use discovery_error::DiscoveryError;
 pub use module_registry::{DirectArchive, ModuleLocation, ModuleRegistryClient};
-pub use module_registry_error::ModuleRegistryError;
 pub use named_module::NamedModule;
 pub use network_mirror::{MirroredPackage, NetworkMirrorClient, mirror_host};
-pub use network_mirror_error::NetworkMirrorError;
 pub use oci::{OciError, OciRegistry, PulledManifest};
 pub use provider_registry::{PackageOffer, ProviderRegistryClient};
 pub use registry_error::RegistryError;

@@ -18,11 +18,11 @@ use url::Url;
 
 use crate::address::{Hostname, ModuleAddr, ModuleSource, RemoteModule, Tool};
 use crate::document::{AvailableModuleVersions, JsonError, ModuleDownloadResponse, ServicePath};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::http::{Answer, Client, Memo, RetryPolicy, SpecifiedBy, is_same_realm, may_refer_to};
 use crate::registry::call::{Call, Caller, Reply};
-use crate::registry::{
-    CallError, DiscoveryClient, ModuleRegistryError, NamedModule, RegistryKind, ServiceId,
-};
+use crate::registry::registry_error::protocol_violation;
+use crate::registry::{DiscoveryClient, NamedModule, RegistryKind, ServiceId};
 use crate::secret::{RedactedUrl, Secret, excerpt, masked_url, without_known_secrets};
 use crate::version::ModuleVersion;
 
@@ -84,7 +84,7 @@ impl ModuleRegistryClient {
     pub async fn available_versions(
         &self,
         addr: &ModuleAddr,
-    ) -> Result<Arc<AvailableModuleVersions>, ModuleRegistryError> {
+    ) -> Result<Arc<AvailableModuleVersions>, Diagnostic> {
         let ask = || self.ask_versions(addr);
         self.versions.get_or_ask(addr.clone(), ask).await
     }
@@ -96,7 +96,7 @@ impl ModuleRegistryClient {
         addr: &ModuleAddr,
         version: &ModuleVersion,
         tool: Tool,
-    ) -> Result<Arc<ModuleLocation>, ModuleRegistryError> {
+    ) -> Result<Arc<ModuleLocation>, Diagnostic> {
         let key = (addr.clone(), version.to_string(), tool);
         let ask = || self.ask_location(addr, version, tool);
         self.locations.get_or_ask(key, ask).await
@@ -107,7 +107,7 @@ impl ModuleRegistryClient {
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<Option<Timestamp>, ModuleRegistryError> {
+    ) -> Result<Option<Timestamp>, Diagnostic> {
         let ask = || self.ask_published(addr, version);
         let key = (addr.clone(), version.to_string());
         Ok(*self.published.get_or_ask(key, ask).await?)
@@ -122,32 +122,35 @@ impl ModuleRegistryClient {
         (is_there && has_no_token).then(|| url.path().parse().ok())?
     }
 
-    async fn ask_versions(
-        &self,
-        addr: &ModuleAddr,
-    ) -> Result<AvailableModuleVersions, ModuleRegistryError> {
+    async fn ask_versions(&self, addr: &ModuleAddr) -> Result<AvailableModuleVersions, Diagnostic> {
         let what = format!("the versions of module `{addr}`");
         let reply = self.call(addr, "versions", what, VERSIONS_CAP).await?;
         if reply.is_not_found() {
-            return Err(ModuleRegistryError::NoSuchModule {
-                addr: Box::new(addr.clone()),
-                url: reply.url(),
-            });
+            let (host, url) = (addr.hostname(), reply.url());
+            let message =
+                format!("the registry of `{host}` has no module `{addr}` (404 from `{url}`)");
+            return Err(ExitCode::NotFound.error(message).hint(format!(
+                "check the address; a private registry may hide `{addr}` from requests without a token"
+            )));
         }
         reply.expect(&[200])?;
         let parsed = AvailableModuleVersions::parse(&reply.answer.body);
-        let parsed = parsed.map_err(|source| reply.malformed(source))?;
+        let parsed = parsed.map_err(|source| reply.malformed(&source))?;
         if let Some(answer) = &parsed {
             tell_unparsable(addr, answer);
         }
-        parsed.ok_or_else(|| ModuleRegistryError::NoModuleInAnswer { addr: Box::new(addr.clone()) })
+        parsed.ok_or_else(|| {
+            protocol_violation(format!(
+                "the registry's answer for module `{addr}` contains no module"
+            ))
+        })
     }
 
     async fn ask_published(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<Option<Timestamp>, ModuleRegistryError> {
+    ) -> Result<Option<Timestamp>, Diagnostic> {
         let (namespace, name) = (addr.namespace(), addr.name());
         let path = format!("{namespace}/{name}/{}/{version}", addr.target_system());
         let release = format!("module `{addr}` {version}");
@@ -162,27 +165,26 @@ impl ModuleRegistryClient {
         addr: &ModuleAddr,
         version: &ModuleVersion,
         tool: Tool,
-    ) -> Result<ModuleLocation, ModuleRegistryError> {
+    ) -> Result<ModuleLocation, Diagnostic> {
         let what = format!("the location of module `{addr}` {version}");
         let path = format!("{version}/download");
         let reply = self.call(addr, &path, what, DOWNLOAD_CAP).await?;
         if reply.is_not_found() {
-            let (addr, version) = (Box::new(addr.clone()), Box::new(version.clone()));
-            return Err(ModuleRegistryError::NoSuchVersion { addr, version });
+            let message = format!("the registry has no package of module `{addr}` {version}");
+            return Err(protocol_violation(message).with_exit_code(ExitCode::NotFound));
         }
         reply.expect(&[200, 204])?;
         let (asked, answered) = (&reply.asked, &reply.answer.final_url);
         let named = named_location(&reply.answer, tool);
-        let named = named.map_err(|source| reply.malformed(source))?;
+        let named = named.map_err(|source| reply.malformed(&source))?;
         if named.location.is_empty() {
-            let (addr, version) = (Box::new(addr.clone()), Box::new(version.clone()));
-            return Err(ModuleRegistryError::NoLocation { addr, version, url: reply.url() });
+            return Err(no_location(addr, version, &reply.url()));
         }
-        let refused = |reason| ModuleRegistryError::Location {
-            addr: Box::new(addr.clone()),
-            version: Box::new(version.clone()),
-            got: excerpt(&masked_url(&named.location), 200),
-            reason,
+        let refused = |reason| {
+            let got = excerpt(&masked_url(&named.location), 200);
+            protocol_violation(format!(
+                "the registry returned an unusable location `{got}` for module `{addr}` {version}: {reason}"
+            ))
         };
         let by = SpecifiedBy::Others;
         let Some(is_guarded) = named.direct else {
@@ -214,7 +216,7 @@ impl ModuleRegistryClient {
         path: &str,
         what: String,
         cap: u64,
-    ) -> Result<Reply, CallError> {
+    ) -> Result<Reply, Diagnostic> {
         let (namespace, name) = (addr.namespace(), addr.name());
         let call = Call {
             host: addr.hostname(),
@@ -224,6 +226,16 @@ impl ModuleRegistryClient {
         };
         self.caller.call(call).await
     }
+}
+
+/// A web server with plain files sends the header only if it is configured to.
+fn no_location(addr: &ModuleAddr, version: &ModuleVersion, url: &RedactedUrl) -> Diagnostic {
+    let message = format!(
+        "the response from `{url}` has no `X-Terraform-Get` header with the location of module `{addr}` {version}"
+    );
+    ExitCode::Remote.error(message).hint(
+        "if this server has a mirror, configure it to send `X-Terraform-Get: ./module.zip` with every file named `download`, as `client/nginx.conf` in the mirror does",
+    )
 }
 
 /// Warns about versions that cannot be parsed. They are skipped, as in `terraform` and `tofu`

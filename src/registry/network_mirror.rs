@@ -19,10 +19,12 @@ use url::Url;
 use crate::address::{Hostname, ProviderAddr};
 use crate::auth::Credentials;
 use crate::document::{ArchiveEntry, JsonError, MirrorIndex, PackageId, VersionDocument};
+use crate::failure::{Diagnostic, ExitCode, ResultExt};
 use crate::hash::PackageHash;
 use crate::http::{Answer, Client, GetRequest, Memo, RetryPolicy, may_refer_to};
-use crate::registry::NetworkMirrorError;
+use crate::registry::RegistryError;
 use crate::registry::media_type::media_type;
+use crate::registry::registry_error::token_hint;
 use crate::secret::{RedactedUrl, excerpt, hide_tokens_in_path};
 
 /// 10,000 versions take about 200 KiB.
@@ -66,23 +68,19 @@ impl NetworkMirrorClient {
     }
 
     /// The versions of `addr` on the mirror. Requested once per process.
-    pub async fn index(&self, addr: &ProviderAddr) -> Result<Arc<MirrorIndex>, NetworkMirrorError> {
+    pub async fn index(&self, addr: &ProviderAddr) -> Result<Arc<MirrorIndex>, RegistryError> {
         let ask = || self.ask_index(addr);
         self.indexes.get_or_ask(addr.clone(), ask).await
     }
 
     /// What the mirror offers for package `id`.
-    pub async fn package(&self, id: &PackageId) -> Result<MirroredPackage, NetworkMirrorError> {
+    pub async fn package(&self, id: &PackageId) -> Result<MirroredPackage, RegistryError> {
         let key = (id.addr.clone(), id.version.to_string());
         let ask = || self.ask_version(id);
         let version = self.versions.get_or_ask(key, ask).await?;
         let (document, final_url) = &*version;
         let entry = document.archives.get(&id.platform);
-        let entry = entry.ok_or_else(|| NetworkMirrorError::PlatformNotHere {
-            id: Box::new(id.clone()),
-            mirror: RedactedUrl::of(&self.base),
-            here: document.archives.keys().cloned().collect(),
-        })?;
+        let entry = entry.ok_or_else(|| self.no_platform(id, document))?;
         let all = document.archives.values().flat_map(|entry| &entry.hashes);
         Ok(MirroredPackage {
             id: id.clone(),
@@ -92,26 +90,33 @@ impl NetworkMirrorClient {
         })
     }
 
-    async fn ask_index(&self, addr: &ProviderAddr) -> Result<MirrorIndex, NetworkMirrorError> {
+    fn no_platform(&self, id: &PackageId, document: &VersionDocument) -> RegistryError {
+        let (PackageId { addr, version, platform }, mirror) = (id, RedactedUrl::of(&self.base));
+        let names: Vec<String> = document.archives.keys().map(ToString::to_string).collect();
+        let message = format!(
+            "the network mirror `{mirror}` does not have `{addr}` {version} for `{platform}`"
+        );
+        let hint = format!("available platforms: {}", names.join(", "));
+        RegistryError::NoPlatform(ExitCode::NotFound.error(message).hint(hint))
+    }
+
+    async fn ask_index(&self, addr: &ProviderAddr) -> Result<MirrorIndex, RegistryError> {
         let what = format!("the versions of `{addr}`");
         let answer = self.call(addr, "index.json", &what, INDEX_CAP).await?;
         if answer.status == 404 {
-            return Err(NetworkMirrorError::ProviderNotHere {
-                addr: addr.clone(),
-                url: RedactedUrl::of(&answer.final_url),
-            });
+            return Err(RegistryError::NotFound(not_found(
+                &format!("`{addr}`"),
+                &answer.final_url,
+            )));
         }
         let answer = success(answer, &what)?;
-        MirrorIndex::parse(&answer.body).map_err(|source| malformed(&answer, &what, source))
+        Ok(MirrorIndex::parse(&answer.body).map_err(|source| malformed(&answer, &what, &source))?)
     }
 
     /// A 404 violates the protocol only if the index lists the version (facts/providers 8.3).
     /// `terraform` and `tofu` always treat it as a failure, so they cannot continue with the next
     /// installation method.
-    async fn ask_version(
-        &self,
-        id: &PackageId,
-    ) -> Result<(VersionDocument, Url), NetworkMirrorError> {
+    async fn ask_version(&self, id: &PackageId) -> Result<(VersionDocument, Url), RegistryError> {
         let what = format!("the archives of `{}` {}", id.addr, id.version);
         let name = format!("{}.json", id.version);
         let answer = self.call(&id.addr, &name, &what, VERSION_CAP).await?;
@@ -120,18 +125,20 @@ impl NetworkMirrorClient {
         }
         let answer = success(answer, &what)?;
         let document = VersionDocument::parse(&answer.body);
-        let document = document.map_err(|source| malformed(&answer, &what, source))?;
+        let document = document.map_err(|source| malformed(&answer, &what, &source))?;
         Ok((document, answer.final_url))
     }
 
-    async fn explain_missing(&self, id: &PackageId, url: &Url) -> NetworkMirrorError {
-        let url = RedactedUrl::of(url);
-        let id = Box::new(id.clone());
+    async fn explain_missing(&self, id: &PackageId, url: &Url) -> RegistryError {
+        let release = format!("`{}` {}", id.addr, id.version);
         match self.index(&id.addr).await {
             Ok(index) if index.versions.contains(&id.version) => {
-                NetworkMirrorError::VersionGone { id, url }
+                let url = RedactedUrl::of(url);
+                let message =
+                    format!("the network mirror lists {release} but answers 404 for it (`{url}`)");
+                protocol_violation(message).into()
             }
-            Ok(_) => NetworkMirrorError::VersionNotHere { id, url },
+            Ok(_) => RegistryError::NoVersionDocument(not_found(&release, url)),
             Err(error) => error,
         }
     }
@@ -143,7 +150,7 @@ impl NetworkMirrorClient {
         name: &str,
         what: &str,
         cap: u64,
-    ) -> Result<Answer, NetworkMirrorError> {
+    ) -> Result<Answer, Diagnostic> {
         let url = self.url_of(addr, name)?;
         let credentials = match mirror_host(&self.base) {
             Some(host) => self.credentials.for_host(&host).await,
@@ -159,21 +166,23 @@ impl NetworkMirrorClient {
         // The mirror's CA certificate and credentials apply to its packages, too.
         self.http.rules().note_own(&self.base);
         let sent = self.http.get(&request).await;
-        sent.map_err(|source| NetworkMirrorError::Request {
-            what: what.to_owned(),
-            source: Box::new(source),
-        })
+        sent.with_context(|| format!("cannot get {what} from the network mirror"))
     }
 
     /// Resolved as a relative reference: a base without a final slash loses its last segment, and a
     /// query string is dropped (facts/providers 8.1). A host with a port would be read as a scheme
     /// (facts 8.2).
-    fn url_of(&self, addr: &ProviderAddr, name: &str) -> Result<Url, NetworkMirrorError> {
+    fn url_of(&self, addr: &ProviderAddr, name: &str) -> Result<Url, Diagnostic> {
         let host = addr.hostname();
         let path = format!("{}/{}/{}/{name}", host.for_comparison(), addr.namespace(), addr.ty());
         let url = self.base.join(&path).ok();
         url.filter(|_| host.port().is_none())
-            .ok_or_else(|| NetworkMirrorError::HostWithPort { addr: addr.clone() })
+            .ok_or_else(|| {
+            let message = format!("`{addr}` has a port in its hostname, which network mirrors do not support");
+            ExitCode::NotFound.error(message).hint(format!(
+                "use the mirror's `client/registry.rc` or a `filesystem_mirror`; to ask the registry itself, add `exclude = [\"{host}/*/*\"]` to `network_mirror`, and a `direct` block"
+            ))
+        })
     }
 }
 
@@ -186,20 +195,28 @@ pub fn mirror_host(base: &Url) -> Option<Hostname> {
     Hostname::lenient_display(&text).parse().ok()
 }
 
-fn success(answer: Answer, what: &str) -> Result<Answer, NetworkMirrorError> {
+fn success(answer: Answer, what: &str) -> Result<Answer, Diagnostic> {
     let url = RedactedUrl::of(&answer.final_url);
     match answer.status {
         200 => {}
         status @ (401 | 403) => {
-            return Err(NetworkMirrorError::Unauthorized {
-                host: mirror_host(&answer.final_url),
-                url,
-                status,
-                token_sent: answer.token_sent,
-            });
+            let problem = if answer.token_sent {
+                "rejected the credentials"
+            } else {
+                "requires credentials, but none are configured"
+            };
+            let message = format!("the network mirror {problem} ({status} from `{url}`)");
+            let hint = mirror_host(&answer.final_url).as_ref().map(token_hint);
+            return Err(ExitCode::Authentication.error(message).with_hints(hint));
         }
         status => {
-            return Err(NetworkMirrorError::Status { what: what.to_owned(), url, status });
+            let message =
+                format!("the network mirror answered {status} for {what} (`{url}`), expected 200");
+            return Err(ExitCode::Remote.error(message).hint(match status {
+                429 => "the mirror limits requests; try again later or with a lower `--jobs`",
+                300..=499 => "check the mirror's URL",
+                _ => "the mirror has a problem; try again later",
+            }));
         }
     }
     let declared = answer.content_type.as_deref();
@@ -210,31 +227,49 @@ fn success(answer: Answer, what: &str) -> Result<Answer, NetworkMirrorError> {
         return Ok(answer);
     }
     let got = declared.map_or_else(|| "none".to_owned(), |value| format!("`{value}`"));
-    Err(NetworkMirrorError::ContentType { url, got })
+    let message = format!(
+        "the answer of the network mirror from `{url}` must have content type `application/json`, got {got}"
+    );
+    Err(ExitCode::Remote.error(message).hint(
+        "the mirror's web server must send `Content-Type: application/json` for its `.json` files",
+    ))
 }
 
-fn malformed(answer: &Answer, what: &str, source: JsonError) -> NetworkMirrorError {
-    NetworkMirrorError::Malformed {
-        what: what.to_owned(),
-        url: RedactedUrl::of(&answer.final_url),
-        source,
-    }
+fn not_found(what: &str, url: &Url) -> Diagnostic {
+    let url = RedactedUrl::of(url);
+    ExitCode::NotFound
+        .error(format!("the network mirror does not have {what} (404 from `{url}`)"))
+        .hint("check that the mirror's URL ends with `/` and that the mirror has this package")
 }
 
-fn archive_url(
-    id: &PackageId,
-    base: &Url,
-    entry: &ArchiveEntry,
-) -> Result<Url, NetworkMirrorError> {
+fn protocol_violation(message: String) -> Diagnostic {
+    ExitCode::Remote.error(message).hint("this is a bug in the mirror; report it to its operator")
+}
+
+fn malformed(answer: &Answer, what: &str, cause: &JsonError) -> Diagnostic {
+    let url = RedactedUrl::of(&answer.final_url);
+    protocol_violation(format!("the network mirror's answer for {what} (`{url}`) is malformed"))
+        .caused_by(cause)
+}
+
+fn archive_url(id: &PackageId, base: &Url, entry: &ArchiveEntry) -> Result<Url, Diagnostic> {
     let url = base.join(&entry.url).ok();
     // An empty URL would refer to the document itself.
     let url = url.filter(|url| matches!(url.scheme(), "http" | "https") && !entry.url.is_empty());
-    let id = || Box::new(id.clone());
-    let url =
-        url.ok_or_else(|| NetworkMirrorError::BadUrl { id: id(), got: excerpt(&entry.url, 200) })?;
+    let url = url.ok_or_else(|| {
+        let got = excerpt(&entry.url, 200);
+        protocol_violation(format!(
+            "the network mirror returned `{got}` as `url` of {id}, expected an http or https URL"
+        ))
+    })?;
     if url.scheme() == "http" && entry.hashes.is_empty() && !may_refer_to(base, &url) {
         let url = RedactedUrl::of(&url);
-        return Err(NetworkMirrorError::Unprotected { id: id(), url });
+        let message = format!(
+            "the network mirror returned the http URL `{url}` for {id} without a hash to verify the package"
+        );
+        return Err(ExitCode::Verification.error(message).hint(
+            "serve the archive over https, or list its hash in the mirror's version document",
+        ));
     }
     Ok(url)
 }
@@ -278,6 +313,6 @@ mod tests {
         let unhashed = |value| archive_url(&id, &base, &ArchiveEntry::new(value, []));
         assert!(unhashed("c.zip").is_ok() && unhashed("http://m.example/c").is_ok());
         let refused = unhashed("http://o.example/c").unwrap_err();
-        assert!(matches!(refused, NetworkMirrorError::Unprotected { .. }));
+        assert_eq!(refused.exit_code(), ExitCode::Verification, "{refused}");
     }
 }

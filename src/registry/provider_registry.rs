@@ -15,11 +15,13 @@ use crate::document::{
     AvailableVersions, OfferedVersion, PackageId, PackageResponse, ReportedPackage, Shasums,
     SigningKey,
 };
+use crate::failure::{Diagnostic, ExitCode, hint};
 use crate::hash::Sha256Digest;
 use crate::http::{Client, Memo, RetryPolicy};
 use crate::registry::call::{Call, Caller, Reply};
-use crate::registry::protocol_support::{is_supported, newest_supported};
-use crate::registry::{CallError, DiscoveryClient, RegistryError, RegistryKind};
+use crate::registry::protocol_support::{SUPPORTED, is_supported, newest_supported};
+use crate::registry::registry_error::protocol_violation;
+use crate::registry::{DiscoveryClient, RegistryError, RegistryKind};
 use crate::secret::excerpt;
 use crate::version::Version;
 
@@ -101,9 +103,9 @@ impl ProviderRegistryClient {
         }
         reply.expect(&[200])?;
         let parsed = PackageResponse::parse(&reply.answer.body);
-        let parsed = parsed.map_err(|source| reply.malformed(source))?;
+        let parsed = parsed.map_err(|source| reply.malformed(&source))?;
         self.check_protocols(id, &parsed.protocols).await?;
-        offer(id, parsed, &reply.answer.final_url)
+        Ok(offer(id, parsed, &reply.answer.final_url)?)
     }
 
     /// When the registry published a version, as far as it says.
@@ -130,11 +132,11 @@ impl ProviderRegistryClient {
         let path = format!("{}/{}/versions", addr.namespace(), addr.ty());
         let reply = self.call(addr, path, what, VERSIONS_CAP).await?;
         if reply.is_not_found() {
-            return Err(RegistryError::NoSuchProvider { addr: addr.clone(), url: reply.url() });
+            return Err(no_such_provider(addr, &reply));
         }
         reply.expect(&[200])?;
         let versions = AvailableVersions::parse(&reply.answer.body);
-        Ok(versions.map_err(|source| reply.malformed(source))?)
+        Ok(versions.map_err(|source| reply.malformed(&source))?)
     }
 
     async fn call(
@@ -143,7 +145,7 @@ impl ProviderRegistryClient {
         path: String,
         what: String,
         cap: u64,
-    ) -> Result<Reply, CallError> {
+    ) -> Result<Reply, Diagnostic> {
         let call = Call { host: addr.hostname(), path, what, cap };
         self.caller.call(call).await
     }
@@ -152,21 +154,25 @@ impl ProviderRegistryClient {
         &self,
         id: &PackageId,
         protocols: &[String],
-    ) -> Result<(), RegistryError> {
-        let boxed = || Box::new(id.clone());
-        match is_supported(protocols) {
-            Ok(true) => Ok(()),
-            Err(got) => Err(RegistryError::BadProtocol { id: boxed(), got }),
-            Ok(false) => {
-                let listed = self.available_versions(&id.addr).await.ok();
-                let newest = listed.and_then(|answer| newest_supported(&answer.versions).cloned());
-                Err(RegistryError::ProtocolUnsupported {
-                    id: boxed(),
-                    protocols: protocols.to_vec(),
-                    newest,
-                })
-            }
+    ) -> Result<(), Diagnostic> {
+        let is_supported = is_supported(protocols).map_err(|got| {
+            protocol_violation(format!(
+                "the registry lists `{got}` as plugin protocol of {id}, which is not a version"
+            ))
+        })?;
+        if is_supported {
+            return Ok(());
         }
+        let listed = self.available_versions(&id.addr).await.ok();
+        let hint = match listed.as_ref().and_then(|answer| newest_supported(&answer.versions)) {
+            Some(newest) => format!("the newest supported version is {newest}"),
+            None => format!("no version of `{}` lists a supported protocol", id.addr),
+        };
+        let protocols = protocols.join(", ");
+        let message = format!(
+            "{id} uses plugin protocol {protocols}, but `terraform` and `tofu` support {SUPPORTED}"
+        );
+        Err(ExitCode::NotFound.error(message).hint(hint))
     }
 
     /// Explains a 404 for a package. The list of versions shows whether the provider, the version
@@ -184,20 +190,67 @@ impl ProviderRegistryClient {
                 .or_else(|| offers().next_back())
                 .map(|offer| offer.version.clone())
         };
-        let id = Box::new(id.clone());
         let asked = |offer: &OfferedVersion| offer.version == id.version;
         match answer.versions.iter().find(|offer| asked(offer)) {
-            None => RegistryError::NoSuchVersion { newest: newest_where(&|_| true), id },
+            None => no_such_version(id, newest_where(&|_| true)),
             // Some registries list platforms that they do not have, so the 404 counts.
-            Some(offer) => RegistryError::PlatformNotPublished {
-                published: without(&offer.platforms, &id.platform),
-                newest: newest_where(&|offer| {
-                    !asked(offer) && offer.platforms.contains(&id.platform)
-                }),
+            Some(offer) => platform_not_published(
                 id,
-            },
+                &without(&offer.platforms, &id.platform),
+                newest_where(&|offer| !asked(offer) && offer.platforms.contains(&id.platform)),
+            ),
         }
     }
+}
+
+fn no_such_provider(addr: &ProviderAddr, reply: &Reply) -> RegistryError {
+    let (host, url) = (addr.hostname(), reply.url());
+    let message = format!("the registry of `{host}` has no provider `{addr}` (404 from `{url}`)");
+    // The public registries hide nothing.
+    let hint = if addr.is_implied() {
+        "check the address".to_owned()
+    } else {
+        format!(
+            "check the address; a private registry may hide `{addr}` from requests without a token"
+        )
+    };
+    RegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint))
+}
+
+fn no_such_version(id: &PackageId, newest: Option<Version>) -> RegistryError {
+    let PackageId { addr, version, .. } = id;
+    let hint = match newest {
+        Some(newest) => hint!("the newest version is {newest}").and(hint!(
+            "run ",
+            ["versions", addr],
+            " to list all versions"
+        )),
+        None => hint!("the registry lists no versions of `{addr}`"),
+    };
+    let message = format!("the registry does not offer version {version} of `{addr}`");
+    RegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint))
+}
+
+/// `published` are the platforms of this version, and `newest` is the newest version for this platform.
+fn platform_not_published(
+    id: &PackageId,
+    published: &[Platform],
+    newest: Option<Version>,
+) -> RegistryError {
+    let PackageId { addr, version, platform } = id;
+    let mut hints = Vec::new();
+    if !published.is_empty() {
+        let names = published.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+        hints.push(hint!("{version} is published for: {names}"));
+    }
+    if let Some(newest) = newest {
+        hints.push(hint!("the newest version listed for `{platform}` is {newest}"));
+    }
+    if hints.is_empty() {
+        hints.push(hint!("list the available versions with ", ["versions", addr]));
+    }
+    let message = format!("`{addr}` {version} is not published for `{platform}`");
+    RegistryError::NoPlatform(ExitCode::NotFound.error(message).with_hints(hints))
 }
 
 /// The other platforms; empty if there are too many to read, since a registry may list thousands.
@@ -211,17 +264,15 @@ fn without(platforms: &[Platform], missing: &Platform) -> Vec<Platform> {
 }
 
 /// Checks the answer in the order of facts/providers 2.10.
-fn offer(
-    id: &PackageId,
-    answer: PackageResponse,
-    base: &Url,
-) -> Result<PackageOffer, RegistryError> {
+fn offer(id: &PackageId, answer: PackageResponse, base: &Url) -> Result<PackageOffer, Diagnostic> {
     if answer.os != id.platform.os() || answer.arch != id.platform.arch() {
         let got = format!("{}_{}", answer.os, answer.arch);
-        return Err(RegistryError::WrongPlatform { id: Box::new(id.clone()), got });
+        return Err(protocol_violation(format!(
+            "asked the registry for {id}, but it answered for `{got}`"
+        )));
     }
     let download_url = resolve(id, base, "download_url", &answer.download_url)?;
-    let digest = answer.digest(id)?;
+    let digest = answer.digest(id).map_err(|error| protocol_violation(error.to_string()))?;
     Ok(PackageOffer {
         id: id.clone(),
         download_url,
@@ -240,13 +291,14 @@ fn resolve(
     base: &Url,
     member: &'static str,
     value: &str,
-) -> Result<Url, RegistryError> {
+) -> Result<Url, Diagnostic> {
     let url = base.join(value).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
     // A missing URL would resolve to the answer itself, which `terraform` and `tofu` then treat as
     // an archive. Refuse it early instead.
-    url.filter(|_| !value.is_empty()).ok_or_else(|| RegistryError::BadUrl {
-        id: Box::new(id.clone()),
-        member,
-        got: excerpt(value, 200),
+    url.filter(|_| !value.is_empty()).ok_or_else(|| {
+        let got = excerpt(value, 200);
+        protocol_violation(format!(
+            "the registry returned `{got}` as `{member}` of {id}, expected an http or https URL"
+        ))
     })
 }

@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use crate::address::{Hostname, Tool};
 use crate::document::json;
-use crate::registry::CallError;
+use crate::failure::Diagnostic;
 use crate::registry::call::{Call, Caller};
 
 /// The answer contains texts from the documentation of the release.
@@ -25,7 +25,7 @@ impl Caller {
         host: &Hostname,
         path: String,
         release: &str,
-    ) -> Result<Option<Timestamp>, CallError> {
+    ) -> Result<Option<Timestamp>, Diagnostic> {
         if host.for_comparison() != Tool::Terraform.default_host() {
             return Ok(None);
         }
@@ -39,6 +39,6 @@ impl Caller {
             return Ok(time.unwrap_or_default());
         }
         reply.expect(&[200])?;
-        time.map_err(|source| reply.malformed(source))
+        time.map_err(|source| reply.malformed(&source))
     }
 }

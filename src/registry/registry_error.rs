@@ -1,107 +1,46 @@
-//! Errors from provider registries.
+//! The error of provider registries and network mirrors, and hints for all registries.
 
-use crate::address::{Platform, ProviderAddr};
-use crate::document::{BadShasum, PackageId};
-use crate::failure::{Classification, Classify, ExitCode};
-use crate::registry::CallError;
-use crate::registry::call_error::FAULT_OF_REGISTRY;
-use crate::registry::protocol_support::SUPPORTED;
-use crate::secret::RedactedUrl;
-use crate::version::Version;
+use crate::address::Hostname;
+use crate::auth::variable_for;
+use crate::failure::{Classification, Classify, Diagnostic, ExitCode, Hint, hint};
 
-/// Why a provider registry gave no usable answer.
+/// Why a provider registry or network mirror gave no usable response.
 #[derive(Debug, thiserror::Error)]
 pub enum RegistryError {
+    /// The server does not have the provider or the version.
     #[error(transparent)]
-    Call(#[from] CallError),
-    #[error("the registry of `{}` has no provider `{addr}` (404 from `{url}`)", addr.hostname())]
-    NoSuchProvider { addr: ProviderAddr, url: RedactedUrl },
-    #[error("the registry does not offer version {} of `{}`", id.version, id.addr)]
-    NoSuchVersion { id: Box<PackageId>, newest: Option<Version> },
-    #[error("`{}` {} is not published for `{}`", id.addr, id.version, id.platform)]
-    PlatformNotPublished {
-        id: Box<PackageId>,
-        /// The platforms that the registry lists for this version.
-        published: Vec<Platform>,
-        /// The newest version listed for this platform.
-        newest: Option<Version>,
-    },
-    #[error("{id} uses plugin protocol {}, but `terraform` and `tofu` support {SUPPORTED}", protocols.join(", "))]
-    ProtocolUnsupported {
-        id: Box<PackageId>,
-        protocols: Vec<String>,
-        /// The newest version with a supported protocol.
-        newest: Option<Version>,
-    },
-    #[error("asked the registry for {id}, but it answered for `{got}`")]
-    WrongPlatform {
-        id: Box<PackageId>,
-        /// The platform in the answer, as `OS_ARCH`.
-        got: String,
-    },
-    #[error("the registry lists `{got}` as plugin protocol of {id}, which is not a version")]
-    BadProtocol { id: Box<PackageId>, got: String },
-    #[error("the registry returned `{got}` as `{member}` of {id}, expected an http or https URL")]
-    BadUrl {
-        id: Box<PackageId>,
-        /// `download_url`, `shasums_url` or `shasums_signature_url`.
-        member: &'static str,
-        /// Truncated if it is long.
-        got: String,
-    },
+    NotFound(Diagnostic),
+    /// The server has the version only for other platforms.
     #[error(transparent)]
-    BadShasum(#[from] BadShasum),
+    NoPlatform(Diagnostic),
+    /// A network mirror has the provider, but not the version.
+    #[error(transparent)]
+    NoVersionDocument(Diagnostic),
+    /// The request failed, or the response is invalid.
+    #[error(transparent)]
+    Other(#[from] Diagnostic),
 }
 
 impl Classify for RegistryError {
     fn classify(&self) -> Classification {
         match self {
-            Self::Call(source) => source.classify(),
-            // The public registries hide nothing.
-            Self::NoSuchProvider { addr, .. } if addr.is_implied() => {
-                ExitCode::NotFound.hint("check the address")
-            }
-            Self::NoSuchProvider { addr, .. } => ExitCode::NotFound.hint(format!(
-                "check the address; a private registry may hide `{addr}` from requests without a token"
-            )),
-            Self::NoSuchVersion { id, newest } => ExitCode::NotFound
-                .hint(newest.as_ref().map_or_else(
-                || format!("the registry lists no versions of `{}`", id.addr),
-                |newest| {
-                    format!(
-                        "the newest version is {newest}; run `provender versions {}` to list all versions",
-                        id.addr
-                    )
-                },
-            )),
-            Self::PlatformNotPublished { id, published, newest } => {
-                ExitCode::NotFound.hints(platform_hints(id, published, newest.as_ref()))
-            }
-            Self::ProtocolUnsupported { id, newest, .. } => {
-                ExitCode::NotFound.hint(newest.as_ref().map_or_else(
-                    || format!("no version of `{}` lists a supported protocol", id.addr),
-                    |newest| format!("the newest supported version is {newest}"),
-                ))
-            }
-            Self::WrongPlatform { .. }
-            | Self::BadProtocol { .. }
-            | Self::BadUrl { .. }
-            | Self::BadShasum(_) => ExitCode::Remote.hint(FAULT_OF_REGISTRY),
+            Self::NotFound(error)
+            | Self::NoPlatform(error)
+            | Self::NoVersionDocument(error)
+            | Self::Other(error) => error.classify(),
         }
     }
 }
 
-fn platform_hints(id: &PackageId, published: &[Platform], newest: Option<&Version>) -> Vec<String> {
-    let mut hints = Vec::new();
-    if !published.is_empty() {
-        let names: Vec<String> = published.iter().map(ToString::to_string).collect();
-        hints.push(format!("{} is published for: {}", id.version, names.join(", ")));
-    }
-    if let Some(newest) = newest {
-        hints.push(format!("the newest version listed for `{}` is {newest}", id.platform));
-    }
-    if hints.is_empty() {
-        hints.push(format!("list the available versions with `provender versions {}`", id.addr));
-    }
-    hints
+/// The error for a registry that violates the protocol.
+pub(super) fn protocol_violation(message: impl Into<String>) -> Diagnostic {
+    ExitCode::Remote.error(message).hint("this is a bug in the registry; report it to its operator")
+}
+
+/// The hint for setting a token for `host`.
+pub(super) fn token_hint(host: &Hostname) -> Hint {
+    let variable = variable_for(host).map(|name| format!("`{name}` or in ")).unwrap_or_default();
+    hint!("log in with ", ["login", host]).or(format!(
+        "set a token for it in {variable}a `credentials \"{host}\"` block of the CLI configuration"
+    ))
 }

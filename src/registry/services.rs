@@ -9,8 +9,8 @@ use crate::address::Hostname;
 use crate::document::{
     JsonError, LoginService, LoginServiceError, json, keeps_secrets, resolve_service_url,
 };
+use crate::failure::{Diagnostic, ExitCode};
 use crate::http::may_refer_to;
-use crate::registry::DiscoveryError;
 use crate::secret::{RedactedUrl, excerpt};
 
 /// The only service whose value is not just a URL.
@@ -123,20 +123,26 @@ impl Services {
         Ok(Self::new(host, base, values.collect()).with_login(login))
     }
 
+    /// Whether the host announces a URL for `service`, valid or not.
+    pub fn offers(&self, service: ServiceId) -> bool {
+        matches!(self.values.get(service.as_str()), Some(Some(_)))
+    }
+
     /// The URL of `service`, with relative values resolved and the fragment dropped.
-    pub fn url(&self, service: ServiceId) -> Result<Url, DiscoveryError> {
+    pub fn url(&self, service: ServiceId) -> Result<Url, Diagnostic> {
         match self.values.get(service.as_str()) {
             Some(Some(value)) => self.resolve(service, value),
             Some(None) | None => Err(self.not_offered(service)),
         }
     }
 
-    fn resolve(&self, service: ServiceId, value: &str) -> Result<Url, DiscoveryError> {
-        let refused = |reason| DiscoveryError::ServiceUrl {
-            host: self.host.clone(),
-            service: service.as_str(),
-            value: redacted(value),
-            reason,
+    fn resolve(&self, service: ServiceId, value: &str) -> Result<Url, Diagnostic> {
+        let refused = |reason| {
+            let (host, value, id) = (&self.host, redacted(value), service.as_str());
+            bad_discovery(
+                host,
+                format!("`{host}` has the invalid URL `{value}` for `{id}`: {reason}"),
+            )
         };
         let url = resolve_service_url(&self.base, value).map_err(|bad| refused(bad.reason()))?;
         // A user may configure a service without TLS in a `host` block. A document received over
@@ -148,15 +154,34 @@ impl Services {
         Ok(url)
     }
 
-    fn not_offered(&self, service: ServiceId) -> DiscoveryError {
+    fn not_offered(&self, service: ServiceId) -> Diagnostic {
         let others: Vec<String> = self
             .values
             .keys()
             .filter(|key| key.starts_with(service.name_with_dot()))
             .cloned()
             .collect();
-        DiscoveryError::NotOffered { host: self.host.clone(), service: service.as_str(), others }
+        let (host, id) = (&self.host, service.as_str());
+        let message = if self.values.contains_key(id) {
+            format!("host `{host}` offers `{id}`, but not as a URL")
+        } else if others.is_empty() {
+            format!("host `{host}` does not offer a registry of this kind (`{id}`)")
+        } else {
+            let others = others.join("`, `");
+            format!("host `{host}` does not offer `{id}` in a usable form, only `{others}`")
+        };
+        ExitCode::NotFound.error(message).hint(format!(
+            "check the hostname in the address, or set the registry's URL in a `host \"{host}\"` block of the CLI configuration"
+        ))
     }
+}
+
+/// The error for a host whose service discovery is set up wrongly.
+pub(super) fn bad_discovery(host: &Hostname, message: String) -> Diagnostic {
+    ExitCode::Remote.error(message).hint(format!(
+        "fix `https://{}/.well-known/terraform.json`, or the `host \"{host}\"` block of the CLI configuration if you have one",
+        host.for_comparison()
+    ))
 }
 
 /// Prepares a value for messages: masks passwords in URLs and truncates long text.
@@ -200,7 +225,7 @@ mod tests {
             ["ftp://127.0.0.1/pub/", "https://u:p@example.com/", "https://", "***not a URL***:/x"]
         {
             let error = services(value).url(ServiceId::PROVIDERS_V1).unwrap_err();
-            assert!(matches!(error, DiscoveryError::ServiceUrl { .. }), "{value}: {error}");
+            assert!(error.to_string().contains("has the invalid URL"), "{value}: {error}");
         }
     }
 
@@ -233,12 +258,12 @@ mod tests {
             "https://example.com/".parse().unwrap(),
             BTreeMap::from([
                 ("providers.v2".to_owned(), Some("/".to_owned())),
-                ("providers.v1".to_owned(), None),
+                ("providers.v3".to_owned(), None),
                 ("modules.v1".to_owned(), Some("/".to_owned())),
             ]),
         );
         let error = services.url(ServiceId::PROVIDERS_V1).unwrap_err();
-        let DiscoveryError::NotOffered { others, .. } = error else { panic!("{error}") };
-        assert_eq!(others, ["providers.v1", "providers.v2"]);
+        assert!(error.to_string().ends_with("only `providers.v2`, `providers.v3`"), "{error}");
+        assert_eq!(error.exit_code(), ExitCode::NotFound);
     }
 }

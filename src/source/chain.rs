@@ -15,6 +15,7 @@ use jiff::Timestamp;
 use crate::address::ProviderAddr;
 use crate::config::cli_config::InstallationMethod;
 use crate::document::{AvailableVersions, OfferedVersion, PackageId, Verdict, Voucher};
+use crate::failure::{Diagnostic, ExitCode, hint};
 use crate::source::{FilesystemMirrorSource, LayoutUse, Owner, PackageMeta, Source, SourceError};
 use crate::version::Version;
 
@@ -76,7 +77,12 @@ impl SourceChain {
             }
         }
         if serving.is_empty() {
-            return Err(SourceError::NoMethod { addr: addr.clone(), block: self.block.clone() });
+            let block = &self.block;
+            let error = ExitCode::NotFound.error(format!("no installation method serves `{addr}`"));
+            let hint = format!(
+                "add `{addr}` to an `include` of the `provider_installation` block in {block}"
+            );
+            return Err(error.hint(hint).into());
         }
         Ok(serving)
     }
@@ -246,17 +252,18 @@ fn of_provider(
     serving: &[&ChainLink],
     absences: Vec<SourceError>,
 ) -> SourceError {
-    the_one(serving, absences).unwrap_or_else(|_| SourceError::ProviderNowhere {
-        addr: addr.clone(),
-        places: names(serving),
+    the_one(serving, absences).unwrap_or_else(|_| {
+        SourceError::ProviderNowhere(nowhere(&format!("`{addr}`"), addr, serving))
     })
 }
 
 fn of_package(id: &PackageId, serving: &[&ChainLink], absences: Vec<SourceError>) -> SourceError {
-    the_one(serving, absences).unwrap_or_else(|absences| SourceError::PackageNowhere {
-        id: Box::new(id.clone()),
-        places: names(serving),
-        has_version: absences.iter().any(SourceError::is_missing_platform),
+    the_one(serving, absences).unwrap_or_else(|absences| {
+        let error = nowhere(&id.to_string(), &id.addr, serving);
+        if absences.iter().any(SourceError::is_missing_platform) {
+            return SourceError::PlatformNowhere(error);
+        }
+        error.into()
     })
 }
 
@@ -280,8 +287,12 @@ fn the_one(
     }
 }
 
-fn names(serving: &[&ChainLink]) -> Vec<String> {
-    serving.iter().map(|link| link.name.clone()).collect()
+/// The error for something of the provider `addr` that none of the sources has.
+fn nowhere(what: &str, addr: &ProviderAddr, serving: &[&ChainLink]) -> Diagnostic {
+    let names: Vec<&str> = serving.iter().map(|link| &*link.name).collect();
+    ExitCode::NotFound
+        .error(format!("{what} was not found; searched: {}", names.join(", ")))
+        .hint(hint!("run ", ["explain", addr], " to see which installation methods apply"))
 }
 
 impl Source for SourceChain {

@@ -13,6 +13,7 @@ use crate::document::{
     ArchiveEntry, AvailableVersions, OfferedVersion, PackageId, Verdict, VersionDocument, Voucher,
     packed_name,
 };
+use crate::failure::{ExitCode, hint};
 use crate::source::contract::only_digest;
 use crate::source::filesystem_search::{LocalForm, LocalPackage, search};
 use crate::source::{HashTrust, Owner, PackageLocation, PackageMeta, Proof, Source, SourceError};
@@ -78,10 +79,11 @@ impl FilesystemMirrorSource {
             }
         }
         if versions.is_empty() {
-            return Err(SourceError::ProviderNotInDirectory {
-                addr: addr.clone(),
-                dir: self.root(),
-            });
+            let message =
+                format!("the directory `{}` does not have `{addr}`", self.root().display());
+            return Err(SourceError::NotFound(ExitCode::NotFound.error(message).hint(
+                "packages are expected at `HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip` or `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`",
+            )));
         }
         Ok(Arc::new(AvailableVersions {
             versions: versions.into_values().collect(),
@@ -97,20 +99,21 @@ impl FilesystemMirrorSource {
         let forms: Vec<LocalForm> =
             packages.iter().filter(wanted).map(|package| package.form.clone()).collect();
         let Some(first) = forms.first() else {
-            return Err(SourceError::NotInDirectory {
-                id: Box::new(id.clone()),
-                dir: self.root(),
-                has_version: packages.iter().any(|package| package.version == id.version),
-            });
+            let error = ExitCode::NotFound
+                .error(format!("the directory `{}` does not have {id}", self.root().display()))
+                .hint(hint!("list the available versions with ", ["versions", id.addr]));
+            if packages.iter().any(|package| package.version == id.version) {
+                return Err(SourceError::NoPlatform(error));
+            }
+            return Err(SourceError::NotFound(error));
         };
         let location = match self.layouts {
             // Only a disk can have unpacked packages.
             LayoutUse::Any if self.tree.directory().is_some() => location(first),
             LayoutUse::Any | LayoutUse::Archives => {
                 let archive = forms.iter().find_map(|form| archive(form, id));
-                let only_unpacked =
-                    || SourceError::OnlyUnpacked { id: Box::new(id.clone()), dir: self.root() };
-                let archive = archive.ok_or_else(only_unpacked)?;
+                let archive =
+                    archive.ok_or_else(|| SourceError::only_unpacked(id, &self.root()))?;
                 PackageLocation::Archive(self.inside(id, archive)?)
             }
         };
@@ -149,10 +152,7 @@ impl FilesystemMirrorSource {
             return Ok(archive);
         };
         let found = Boundary::of(&self.root()).resolve(&path);
-        found.map(TreeFile::from).map_err(|error| SourceError::Unproved {
-            id: Box::new(id.clone()),
-            reason: error.to_string(),
-        })
+        found.map(TreeFile::from).map_err(|error| SourceError::unproved(id, error))
     }
 }
 

@@ -11,6 +11,7 @@ use crate::address::{Platform, ProviderAddr, Tool};
 use crate::document::{
     AvailableVersions, FileNames, PackageId, Release, Shasums, SigningKey, Verdict, Voucher,
 };
+use crate::failure::ResultExt;
 use crate::http::Memo;
 use crate::package::{Enforcement, Revocations, SealedShasums, SigningPolicy, revoked_keys};
 use crate::registry::{PackageOffer, ProviderRegistryClient};
@@ -123,8 +124,9 @@ impl OriginSource {
         self.rules.revocations.extend(revoked_keys(keys));
         let sealed = SealedShasums::verify(document, &signature, keys, policy, SystemTime::now());
         let sealed = sealed.and_then(|sealed| self.rules.revocations.refuse(sealed));
-        let sealed =
-            sealed.map_err(|source| SourceError::Signature { id: Box::new(id.clone()), source })?;
+        let sealed = sealed
+            .with_context(|| format!("{document_name} is not authentic"))
+            .map_err(SourceError::Signature)?;
         Ok(ShasumsProof {
             url: Release::masked(&offer.shasums_url),
             signature_url: Release::masked(&offer.signature_url),

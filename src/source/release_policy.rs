@@ -90,7 +90,8 @@ impl ReleasePolicy {
         meta: &PackageMeta,
         contents: &[PackageHash],
     ) -> Result<(), SourceError> {
-        self.refusal_of_package(meta, contents).map_or(Ok(()), |it| Err(SourceError::Refused(it)))
+        self.refusal_of_package(meta, contents)
+            .map_or(Ok(()), |it| Err(SourceError::Other(it.into())))
     }
 
     fn refusal_of_package(

@@ -1,165 +1,115 @@
 //! Errors from sources.
 
-use std::path::PathBuf;
+use std::fmt::Display;
+use std::path::Path;
 
-use crate::address::ProviderAddr;
 use crate::disk::DiskError;
-use crate::document::{PackageId, RefusedRelease, Withheld};
-use crate::failure::{Classification, Classify, ExitCode};
-use crate::package::SignatureError;
-use crate::registry::{NetworkMirrorError, RegistryError};
+use crate::document::PackageId;
+use crate::failure::{Classification, Classify, Diagnostic, ExitCode, hint};
+use crate::registry::RegistryError;
 
 /// Why a source has no answer.
 #[derive(Debug, thiserror::Error)]
 pub enum SourceError {
+    /// The source does not have the provider or the version, or hides it.
     #[error(transparent)]
-    Registry(#[from] RegistryError),
+    NotFound(Diagnostic),
+    /// The source has the version only for other platforms.
     #[error(transparent)]
-    NetworkMirror(#[from] NetworkMirrorError),
-    /// The directory of a filesystem mirror cannot be read.
+    NoPlatform(Diagnostic),
+    /// A network mirror has the provider, but not the version.
     #[error(transparent)]
-    Disk(#[from] DiskError),
-    #[error("the SHA256SUMS document of `{}` {} is not authentic", id.addr, id.version)]
-    Signature {
-        id: Box<PackageId>,
-        #[source]
-        source: SignatureError,
-    },
-    /// The package was signed later than others of its version.
+    NoVersionDocument(Diagnostic),
+    /// None of several sources has the provider.
     #[error(transparent)]
-    Refused(Box<RefusedRelease>),
-    #[error("the directory `{}` does not have `{addr}`", dir.display())]
-    ProviderNotInDirectory { addr: ProviderAddr, dir: PathBuf },
-    #[error("the directory `{}` does not have {id}", dir.display())]
-    NotInDirectory {
-        id: Box<PackageId>,
-        dir: PathBuf,
-        /// Whether the directory has the version for another platform.
-        has_version: bool,
-    },
-    #[error("the directory `{}` has {id} only unpacked, but the archive is needed", dir.display())]
-    OnlyUnpacked { id: Box<PackageId>, dir: PathBuf },
-    /// Its files may be there, but a note says that clients do not see the version.
-    #[error("the mirror `{}` hides {id}, which is {reason}", dir.display())]
-    Hidden { id: Box<PackageId>, dir: PathBuf, reason: Withheld },
-    #[error("the mirror has no valid record of {id}: {reason}")]
-    Unproved { id: Box<PackageId>, reason: String },
-    #[error("no installation method serves `{addr}`")]
-    NoMethod {
-        addr: ProviderAddr,
-        /// The file and line of the block that configures the methods.
-        block: String,
-    },
-    #[error("`{addr}` was not found; searched: {}", places.join(", "))]
-    ProviderNowhere {
-        addr: ProviderAddr,
-        /// The installation methods, as shown in messages.
-        places: Vec<String>,
-    },
-    #[error("{id} was not found; searched: {}", places.join(", "))]
-    PackageNowhere {
-        id: Box<PackageId>,
-        /// The installation methods, as shown in messages.
-        places: Vec<String>,
-        /// Whether one of them has the version for another platform.
-        has_version: bool,
-    },
+    ProviderNowhere(Diagnostic),
+    /// None of several sources has the package, but one has the version for another platform.
+    #[error(transparent)]
+    PlatformNowhere(Diagnostic),
+    /// The SHA256SUMS document is not authentic.
+    #[error(transparent)]
+    Signature(Diagnostic),
+    /// A mirror has no valid record of the package.
+    #[error(transparent)]
+    Unproved(Diagnostic),
     #[error("it is not in the package cache, and `--offline` forbids downloading it")]
     Offline,
+    #[error(transparent)]
+    Other(#[from] Diagnostic),
 }
 
 impl SourceError {
+    /// The error for a package that the mirror in `dir` has only as a directory.
+    pub fn only_unpacked(id: &PackageId, dir: &Path) -> Self {
+        let dir = dir.display();
+        ExitCode::NotFound
+            .error(format!(
+                "the directory `{dir}` has {id} only unpacked, but the archive is needed"
+            ))
+            .hint(format!("add the archive to `{dir}`, or download the package from its registry"))
+            .into()
+    }
+
+    /// The error for a package of which a mirror has no valid record.
+    pub fn unproved(id: &PackageId, reason: impl Display) -> Self {
+        let hint = hint!("list all problems of the mirror with ", ["verify", "--mirror", "DIR"])
+            .and(hint!(["mirror", "--check"], " downloads such packages again"));
+        let message = format!("the mirror has no valid record of {id}: {reason}");
+        Self::Unproved(ExitCode::Verification.error(message).hint(hint))
+    }
+
     /// Whether the version exists, but not for the requested platform.
     pub fn is_missing_platform(&self) -> bool {
-        match self {
-            Self::Registry(error) => matches!(error, RegistryError::PlatformNotPublished { .. }),
-            Self::NetworkMirror(error) => {
-                matches!(error, NetworkMirrorError::PlatformNotHere { .. })
-            }
-            Self::NotInDirectory { has_version, .. } | Self::PackageNowhere { has_version, .. } => {
-                *has_version
-            }
-            Self::Signature { .. }
-            | Self::Refused(_)
-            | Self::Hidden { .. }
-            | Self::Unproved { .. }
-            | Self::Disk(_)
-            | Self::ProviderNotInDirectory { .. }
-            | Self::OnlyUnpacked { .. }
-            | Self::NoMethod { .. }
-            | Self::ProviderNowhere { .. }
-            | Self::Offline => false,
-        }
+        matches!(self, Self::NoPlatform(_) | Self::PlatformNowhere(_))
     }
 
     /// Whether the source lacks the package or must not be queried, so that the next source may
     /// have it (facts/providers 6.8).
     pub fn is_absence(&self) -> bool {
-        match self {
-            Self::Registry(error) => matches!(
-                error,
-                RegistryError::NoSuchProvider { .. }
-                    | RegistryError::NoSuchVersion { .. }
-                    | RegistryError::PlatformNotPublished { .. }
-            ),
-            Self::NetworkMirror(error) => error.is_absence(),
-            Self::ProviderNotInDirectory { .. }
-            | Self::NotInDirectory { .. }
-            | Self::Hidden { .. }
-            | Self::Offline => true,
-            Self::Signature { .. }
-            | Self::Refused(_)
-            | Self::Unproved { .. }
-            | Self::Disk(_)
-            | Self::OnlyUnpacked { .. }
-            | Self::NoMethod { .. }
-            | Self::ProviderNowhere { .. }
-            | Self::PackageNowhere { .. } => false,
+        matches!(
+            self,
+            Self::NotFound(_) | Self::NoPlatform(_) | Self::NoVersionDocument(_) | Self::Offline
+        )
+    }
+
+    /// Whether `terraform` and `tofu` fail in this case instead of trying the next method
+    /// (facts/serving 2.8).
+    pub fn stops_the_tools(&self) -> bool {
+        matches!(self, Self::NoVersionDocument(_))
+    }
+}
+
+impl From<RegistryError> for SourceError {
+    fn from(error: RegistryError) -> Self {
+        match error {
+            RegistryError::NotFound(error) => Self::NotFound(error),
+            RegistryError::NoPlatform(error) => Self::NoPlatform(error),
+            RegistryError::NoVersionDocument(error) => Self::NoVersionDocument(error),
+            RegistryError::Other(error) => Self::Other(error),
         }
     }
 }
 
-impl SourceError {
-    /// Whether `terraform` and `tofu` fail in this case instead of trying the next method
-    /// (facts/serving 2.8).
-    pub fn stops_the_tools(&self) -> bool {
-        matches!(self, Self::NetworkMirror(NetworkMirrorError::VersionNotHere { .. }))
+impl From<DiskError> for SourceError {
+    fn from(error: DiskError) -> Self {
+        Self::Other(error.into())
     }
 }
 
 impl Classify for SourceError {
     fn classify(&self) -> Classification {
         match self {
-            Self::Registry(error) => error.classify(),
-            Self::NetworkMirror(error) => error.classify(),
-            Self::Disk(error) => error.classify(),
-            Self::Signature { source, .. } => source.classify(),
-            Self::Refused(refused) => refused.classify(),
-            Self::ProviderNotInDirectory { .. } => ExitCode::NotFound
-                .hint("packages are expected at `HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip` or `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`"),
-            Self::NotInDirectory { id, .. } => ExitCode::NotFound
-                .hint(format!("list the available versions with `provender versions {}`", id.addr)),
-            Self::Hidden { dir, .. } => ExitCode::NotFound.hint(format!(
-                "select another version, or run `provender mirror --to {}` with a project file that allows it",
-                dir.display()
-            )),
-            Self::OnlyUnpacked { dir, .. } => ExitCode::NotFound.hint(format!(
-                "add the archive to `{}`, or download the package from its registry",
-                dir.display()
-            )),
-            Self::Unproved { .. } => ExitCode::Verification
-                .hint("list all problems of the mirror with `provender verify --mirror DIR`; `provender mirror --check` downloads such packages again"),
-            Self::NoMethod { addr, block } => ExitCode::NotFound.hint(format!(
-                "add `{addr}` to an `include` of the `provider_installation` block in {block}"
-            )),
-            Self::ProviderNowhere { addr, .. } => ExitCode::NotFound.hint(explain_hint(addr)),
-            Self::PackageNowhere { id, .. } => ExitCode::NotFound.hint(explain_hint(&id.addr)),
-            Self::Offline => ExitCode::NotFound
-                .hint("run the command once without `--offline`; locked packages in the cache then need no network"),
+            Self::NotFound(error)
+            | Self::NoPlatform(error)
+            | Self::NoVersionDocument(error)
+            | Self::ProviderNowhere(error)
+            | Self::PlatformNowhere(error)
+            | Self::Signature(error)
+            | Self::Unproved(error)
+            | Self::Other(error) => error.classify(),
+            Self::Offline => ExitCode::NotFound.hint(
+                "run the command once without `--offline`; locked packages in the cache then need no network",
+            ),
         }
     }
-}
-
-fn explain_hint(addr: &ProviderAddr) -> String {
-    format!("run `provender explain {addr}` to see which installation methods apply")
 }

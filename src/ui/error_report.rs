@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use crate::failure::{Diagnostic, RootOption, Scope};
+use crate::failure::{Diagnostic, Problem, RootOption, Scope, Snippet};
 use crate::ui::hints::useful;
 use crate::ui::words::listed;
 
@@ -11,7 +11,9 @@ pub(super) struct ErrorReport {
     /// Outermost first. A cause that repeats the end of the previous message is left out.
     pub(super) causes: Vec<String>,
     /// The problems in a file, if the error is about several places in it.
-    pub(super) problems: Vec<String>,
+    pub(super) problems: Vec<Problem>,
+    /// The line that the error is about, unless it has several `problems`.
+    pub(super) snippet: Option<Snippet>,
     pub(super) hints: Vec<String>,
     /// Set if service discovery of a host failed: the index of the first cause that is shared by
     /// all requests to this host.
@@ -62,6 +64,7 @@ impl ErrorReport {
             message: error.to_string(),
             causes: Vec::new(),
             problems: Vec::new(),
+            snippet: error.chain().find_map(Diagnostic::snippet).cloned(),
             hints: useful(error.hints(), root_option(error).as_ref()),
             of_host: None,
         };
@@ -69,6 +72,7 @@ impl ErrorReport {
         for cause in error.chain().skip(1) {
             if !cause.problems().is_empty() {
                 report.problems.extend_from_slice(cause.problems());
+                report.snippet = None;
                 continue;
             }
             if cause.scope() == Some(&Scope::Host) {
@@ -113,6 +117,7 @@ impl ErrorReport {
             affected.filter(|it| it.roots.len() > 1)
         {
             report.hints = useful(error.hints(), Some(&RootOption::Recursive));
+            report.snippet = None;
             report.message = format!("cannot {verb} the root modules {}", listed(&roots));
             if let Some(first) = report.causes.first_mut().filter(|_| !places.is_empty()) {
                 *first = cause.message_citing(&listed(&places));
@@ -161,15 +166,14 @@ mod tests {
         let report =
             ErrorReport::of(&inner.context("cannot mirror it: the signature is by another key"));
         assert!(report.causes.is_empty());
-        assert_eq!(report.problems, ["a", "b"]);
+        assert!(report.problems.iter().map(|problem| &problem.message).eq(["a", "b"]));
     }
 
     #[test]
     fn root_modules_share_a_report_with_all_their_locations() {
         let error = |dir: &str| {
-            let location =
-                Location { file: format!("{dir}/main.tf").into(), line: 3, column: None };
-            let error = ExitCode::Local.error("no module").citing(location, Citation::Parentheses);
+            let location = Location::new(format!("{dir}/main.tf"), 3);
+            let error = ExitCode::Local.error("no module").citing(&location, Citation::Parentheses);
             error.hint(hint!("run ", ["install"])).in_root("lock", Some(dir))
         };
         assert_eq!(ErrorReport::of(&error("a")).hints, ["run `provender install -C a`"]);

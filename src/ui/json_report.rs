@@ -358,12 +358,13 @@ impl JsonSummary {
 
 impl JsonError {
     fn of(error: &Diagnostic) -> Self {
-        let ErrorReport { message, causes, problems, hints, of_host: _ } = ErrorReport::of(error);
+        let ErrorReport { message, causes, problems, hints, snippet: _, of_host: _ } =
+            ErrorReport::of(error);
         Self {
             kind: error.exit_code().kind().to_owned(),
             exit_code: error.exit_code().number(),
             message,
-            causes: [causes, problems].concat(),
+            causes: causes.into_iter().chain(problems.into_iter().map(|it| it.message)).collect(),
             hints,
         }
     }

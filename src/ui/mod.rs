@@ -15,6 +15,7 @@ mod lines;
 mod logger;
 mod printer;
 mod progress;
+mod snippet;
 mod summary_text;
 mod table;
 mod terminal;

@@ -13,6 +13,7 @@ use crate::secret::Secret;
 use crate::ui::error_report::ErrorReport;
 use crate::ui::json_report::{JsonPackage, JsonReport};
 use crate::ui::lines::{Lines, address_line, inert_json, one_line};
+use crate::ui::snippet;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Verbosity {
@@ -223,10 +224,13 @@ impl Printer {
             text.push_str("\n  caused by: ");
             text.push_str(&one_line(cause));
         }
+        let reason = report.causes.last().unwrap_or(&report.message);
+        let mut details = snippet::render(report.snippet.as_ref(), reason);
         for problem in &report.problems {
-            text.push_str("\n  ");
-            text.push_str(&one_line(problem));
+            details.push(one_line(&problem.message));
+            details.extend(snippet::render(problem.snippet.as_ref(), &problem.message));
         }
+        text.extend(details.iter().flat_map(|line| ["\n  ", line]));
         if !report.hints.is_empty() {
             text.push('\n');
         }

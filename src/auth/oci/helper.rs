@@ -8,17 +8,16 @@
 //! | output that is not a login | an error; the output, which may hold a password, is not shown |
 
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use serde::Deserialize;
 
-use super::error::OciLoginError;
 use super::logins::OciLogin;
 use crate::auth::helper::complaint_text;
 use crate::auth::program::{Answer, run};
 use crate::config::Environment;
 use crate::config::cli_config::is_helper_name;
 use crate::document::json::{self, JsonError};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::secret::Secret;
 
 /// All helpers say this if they have no login for a registry.
@@ -38,25 +37,31 @@ impl LoginHelper {
         &self,
         registry: &str,
         environment: &Environment,
-    ) -> Result<Option<OciLogin>, OciLoginError> {
+    ) -> Result<Option<OciLogin>, Diagnostic> {
         let program = format!("docker-credential-{}", self.name);
         let found = environment.program(&program).filter(|_| is_helper_name(&self.name));
         let Some(path) = found else {
-            return Err(OciLoginError::NotInstalled { program, file: self.file.clone() });
+            let file = self.file.display();
+            let hint =
+                format!("install `{program}` in a directory of `PATH`, or remove it from `{file}`");
+            return Err(ExitCode::Local.error(format!("`{program}` is not installed")).hint(hint));
         };
         tracing::info!("asking `{program}` for the login for `{registry}`");
-        let answer = match run(&path, ["get"], Some(&format!("https://{registry}"))).await {
-            Ok(answer) => answer,
-            Err(source) => return Err(OciLoginError::Run { program, source: Arc::new(source) }),
-        };
+        let answer = run(&path, ["get"], Some(&format!("https://{registry}"))).await;
+        let answer = answer.map_err(|cause| {
+            ExitCode::Local.error(format!("cannot run `{program}`")).caused_by(&cause)
+        })?;
         if answer.status.success() {
-            return login(&answer.output).map_err(|_| OciLoginError::Malformed { program });
+            return login(&answer.output).map_err(|_| {
+                ExitCode::Local.error(format!("`{program}` did not answer with a login"))
+            });
         }
         let message = complaint(&answer);
         if message == NO_LOGIN {
             return Ok(None);
         }
-        Err(OciLoginError::Failed { program, registry: registry.to_owned(), message })
+        Err(ExitCode::Local
+            .error(format!("`{program}` failed to get the login for `{registry}`: {message}")))
     }
 }
 

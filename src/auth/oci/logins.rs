@@ -2,17 +2,16 @@
 
 use std::cmp::Reverse;
 use std::fmt;
-use std::sync::Arc;
 
 use tokio::sync::OnceCell;
 
-use super::error::OciLoginError;
 use super::files::{listed_entries, usual_entries};
 use super::helper::LoginHelper;
 use crate::auth::usable;
 use crate::config::Environment;
 use crate::config::cli_config::{OciAccess, OciSettings, Place};
 use crate::disk::on_blocking_pool;
+use crate::failure::Diagnostic;
 use crate::http::Memo;
 use crate::secret::Secret;
 
@@ -35,9 +34,9 @@ pub enum OciLogin {
 pub struct OciLogins {
     settings: OciSettings,
     environment: Environment,
-    entries: OnceCell<Result<Vec<Entry>, OciLoginError>>,
+    entries: OnceCell<Result<Vec<Entry>, Diagnostic>>,
     /// By the name of the helper and the registry.
-    answers: Memo<(String, String), Result<Option<OciLogin>, OciLoginError>>,
+    answers: Memo<(String, String), Result<Option<OciLogin>, Diagnostic>>,
 }
 
 /// A login, and the repositories that it is for.
@@ -70,7 +69,7 @@ impl OciLogins {
         &self,
         registry: &str,
         repository: &str,
-    ) -> Result<Option<OciLogin>, OciLoginError> {
+    ) -> Result<Option<OciLogin>, Diagnostic> {
         let entries = self.entries.get_or_init(|| self.read()).await.as_ref();
         match most_specific(entries.map_err(Clone::clone)?, registry, repository) {
             None => Ok(None),
@@ -84,7 +83,7 @@ impl OciLogins {
     }
 
     /// All entries, the preferred ones first.
-    async fn read(&self) -> Result<Vec<Entry>, OciLoginError> {
+    async fn read(&self) -> Result<Vec<Entry>, Diagnostic> {
         let mut entries = entries_of(&self.settings);
         let listed = self.settings.defaults.as_ref().and_then(|it| it.files.clone());
         let environment = self.environment.clone();
@@ -92,7 +91,8 @@ impl OciLogins {
             Some(files) => listed_entries(&files),
             None => Ok(usual_entries(&environment)),
         });
-        entries.extend(stored.await.map_err(|error| OciLoginError::File(Arc::new(error)))?);
+        let hint = "correct the file, or `docker_style_config_files` in the CLI configuration";
+        entries.extend(stored.await.map_err(|error| Diagnostic::from(error).hint(hint))?);
         Ok(entries)
     }
 }
@@ -190,7 +190,6 @@ mod searches {
     use super::*;
     use crate::address::Tool;
     use crate::config::CliConfig;
-    use crate::failure::Classify;
 
     const PODMAN: &str = ".config/containers/auth.json";
     const DOCKER: &str = ".docker/config.json";

@@ -1,8 +1,6 @@
 //! Logins for OCI registries, found as `tofu` finds them (facts/providers 10.9).
-mod error;
 mod files;
 mod helper;
 mod logins;
 
-pub use error::OciLoginError;
 pub use logins::{OciLogin, OciLogins};

@@ -15,7 +15,8 @@ use super::typed::{
 use super::warning::{CliConfigProblem, CliConfigWarning};
 use crate::address::{Hostname, HostnameError, Tool};
 use crate::config::Environment;
-use crate::document::hcl1::{Body, Item, Position, Value, ValueKind};
+use crate::document::hcl1::{Body, Item, Value, ValueKind};
+use crate::failure::Position;
 use crate::secret::Secret;
 
 #[derive(Debug, Clone, PartialEq, Eq, Default)]

@@ -22,7 +22,8 @@ use crate::address::{
 };
 use crate::config::Environment;
 use crate::config::clean_dir::clean_dir;
-use crate::document::hcl1::{Body, Item, Position, Value};
+use crate::document::hcl1::{Body, Item, Value};
+use crate::failure::Position;
 use crate::secret::RedactedUrl;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

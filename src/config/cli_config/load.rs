@@ -17,7 +17,8 @@ use crate::address::{Hostname, Tool};
 use crate::config::Environment;
 use crate::config::environment;
 use crate::disk;
-use crate::document::hcl1::{self, Position};
+use crate::document::hcl1::{self};
+use crate::failure::Position;
 
 /// The CLI configuration of one tool, merged from all files and variables.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]

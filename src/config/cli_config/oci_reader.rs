@@ -12,7 +12,8 @@ use super::oci_settings::{OciAccess, OciCredentials, OciDefaults, OciSettings, i
 use super::setting::Place;
 use super::typed::{LabelledBlock, labelled_blocks, objects};
 use super::warning::CliConfigWarning;
-use crate::document::hcl1::{Item, Position};
+use crate::document::hcl1::Item;
+use crate::failure::Position;
 use crate::secret::Secret;
 
 const CREDENTIALS: &str = "oci_credentials";

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 
-use crate::document::hcl1::{Position, Value};
+use crate::document::hcl1::Value;
+use crate::failure::Position;
 use crate::secret::Secret;
 
 /// The location of a setting.

@@ -1,6 +1,7 @@
 //! Converts values and blocks of the HCL 1 tree to the types that settings need (facts/login 6.4).
 
-use crate::document::hcl1::{Body, Item, Key, Position, Value, ValueKind};
+use crate::document::hcl1::{Body, Item, Key, Value, ValueKind};
+use crate::failure::Position;
 
 /// A value of the wrong type. It makes the tools ignore the whole file.
 #[derive(Debug, Clone, PartialEq, Eq)]

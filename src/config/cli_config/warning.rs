@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use super::arguments::Ignored;
 use super::installation_problem::InstallationProblem;
-use crate::document::hcl1::Position;
+use crate::failure::Position;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CliConfigWarning {

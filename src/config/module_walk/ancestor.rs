@@ -6,6 +6,7 @@ use super::{MAX_DEPTH, Ready};
 use crate::address::{ModuleSource, Organisation};
 use crate::config::module_problem::ModuleProblem;
 use crate::disk::Boundary;
+use crate::failure::ExitCode;
 use crate::secret::masked_url;
 
 /// A module on the path from the root module to another one.
@@ -42,7 +43,8 @@ impl Ready {
             above: Some(Arc::clone(&self.above)),
         };
         if ancestor.depth > MAX_DEPTH {
-            return Err(ModuleProblem::TooDeep(MAX_DEPTH));
+            let message = format!("it is nested more than {MAX_DEPTH} modules deep");
+            return Err(ExitCode::Local.error(message).into());
         }
         self.above.refuse_cycle(None, Some(&self.dir))?;
         Ok(ancestor)

@@ -11,6 +11,7 @@ use crate::config::module_problem::ModuleProblem;
 use crate::config::scan::{ModuleKind, ParsedModule};
 use crate::disk::Boundary;
 use crate::document::spawn_deep;
+use crate::failure::ExitCode;
 
 #[derive(Debug)]
 pub(super) struct Wanted {
@@ -59,7 +60,11 @@ impl ModuleReader {
                 None => Err(wanted.key.clone()),
             };
             let module = self.modules.entry(place.clone()).or_insert(module);
-            module.clone().map_err(ModuleProblem::SameDirectory)
+            module.clone().map_err(|key| {
+                let message =
+                    format!("its directory cannot be read; see the error for module `{key}`");
+                ExitCode::Local.error(message).into()
+            })
         });
         modules.collect()
     }

@@ -127,7 +127,7 @@ fn refuses_circles_that_change_their_source() {
         write(dir.path(), &[(&format!("m{turn}/main.tf"), deeper)]);
         Some((None, format!("m{turn}"), None))
     });
-    assert!(matches!(walk.failures[0].problem, ModuleProblem::TooDeep(_)));
+    assert!(walk.failures[0].problem.to_string().ends_with("modules deep"));
     assert_eq!(walk.modules.len(), MAX_DEPTH + 1);
 }
 
@@ -183,7 +183,7 @@ fn a_directory_that_is_called_often_is_read_once() {
     let tree = of_depth(30);
     assert!(tree.modules.len() <= MAX_MODULES);
     let problem = &tree.failures[0].problem;
-    assert!(matches!(problem, ModuleProblem::TooMany(_)), "{problem}");
+    assert!(problem.to_string().starts_with("there are more than"), "{problem}");
 }
 
 #[test]
@@ -228,7 +228,8 @@ fn a_package_has_no_files_elsewhere_read() {
     for source in ["./away", "../../own", "./.git/x"] {
         let problem = read(&call("m", source)).failures.remove(0).problem;
         assert!(
-            matches!(problem, ModuleProblem::OutsidePackage { .. } | ModuleProblem::InGit),
+            matches!(problem, ModuleProblem::OutsidePackage { .. })
+                || problem.to_string().contains("a directory `.git`"),
             "{problem}"
         );
     }
@@ -255,5 +256,5 @@ fn nothing_is_read_after_the_limit_of_calls() {
     let files = [("main.tf", &*root), ("many/main.tf", &many), ("broken/main.tf", "{")];
     let failure = walk(&files, Tool::Terraform).failures.pop().unwrap();
     assert_eq!(failure.key, "z");
-    assert!(matches!(failure.problem, ModuleProblem::TooMany(_)), "{}", failure.problem);
+    assert!(failure.problem.to_string().starts_with("there are more than"), "{}", failure.problem);
 }

@@ -267,7 +267,7 @@ fn refuses_a_tree_too_deep() {
     assert_eq!(tree.names().len(), 1);
     tree.write(&format!("{}main.tf", "d/".repeat(MAX_DEPTH + 1)), &[]);
     let error = find_root_modules(&tree.search(ASSUMED, ".terraform")).unwrap_err();
-    assert!(matches!(error, RootModulesError::TooDeep { .. }), "{error}");
+    assert!(error.to_string().contains("levels deep"), "{error}");
 }
 
 #[test]
@@ -276,7 +276,7 @@ fn refuses_a_tree_too_wide() {
     let search = tree.search(ASSUMED, ".terraform");
     assert_eq!(find_among(&search, 4).unwrap().roots.len(), 2);
     let error = find_among(&search, 3).unwrap_err();
-    assert!(matches!(error, RootModulesError::TooMany { .. }), "{error}");
+    assert!(error.to_string().contains("more than 3 directories"), "{error}");
 }
 
 #[test]
@@ -289,7 +289,7 @@ fn directory_that_cannot_be_read_is_told_unless_it_is_the_top() {
     assert!(matches!(walk.skipped[0], SkippedDirectory::Unreadable(_)));
     let top = tree.top.path().join("gone");
     let error = find_root_modules(&RootModuleSearch { top, ..search }).unwrap_err();
-    assert!(matches!(error, RootModulesError::Unreadable(_)), "{error}");
+    assert!(error.to_string().contains("gone`"), "{error}");
 }
 
 #[test]

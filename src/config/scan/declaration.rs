@@ -1,10 +1,11 @@
 //! Single declarations: extracts from blocks what this program needs.
 
-use super::problem::{FoundProblems, Location, Problem};
+use super::problem::{FoundProblems, Problem};
 use super::required_providers::check_name;
 use super::syntax::{Attribute, Block};
 use crate::address::Tool;
 use crate::document::hcl::Constant;
+use crate::failure::Location;
 
 #[derive(Debug, Clone)]
 pub(super) struct ProviderBlock {

@@ -9,13 +9,14 @@ use std::sync::Arc;
 
 use serde_json::value::RawValue;
 
-use super::problem::{FoundProblems, Location, Problem, escaped};
+use super::problem::{FoundProblems, Problem, escaped};
 use super::schema::{BlockSchema, BodySchema};
 use super::source_file::SourceFile;
 use super::syntax::{Attribute, Block, Content};
 use crate::config::values::{ExpressionText, JsonStrings};
 use crate::document::hcl::{Constant, Expression, MAX_VALUE_DEPTH};
 use crate::document::json_members;
+use crate::failure::{Location, Position};
 
 const COMMENT: &str = "//";
 
@@ -35,7 +36,7 @@ pub(super) fn read(
     let root = match serde_json::from_str::<&RawValue>(file.text()) {
         Ok(root) => Json { file, raw: root.get() },
         Err(error) => {
-            let at = file.location_at(error.line(), error.column());
+            let at = file.location_at(Position { line: error.line(), column: error.column() });
             problems.push(Problem::new(&at, format!("syntax error: {error}")));
             return Content::default();
         }

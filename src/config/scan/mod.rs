@@ -38,6 +38,6 @@ pub use local_calls::{CallsElsewhere, LocalCalls};
 pub use module::StatePlace;
 pub use module_call::{CallSource, ModuleCall};
 pub(in crate::config) use problem::VALIDATE;
-pub use problem::{Location, Problem, ScanError};
+pub use problem::{Problem, ScanError};
 pub use scanner::{Declarations, ModuleKind, ModuleScan, ParsedModule, scan_module};
 pub use tool_signs::signs_of_tools;

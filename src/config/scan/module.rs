@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use super::declaration::{Declarer, Import, ProviderBlock, Resource};
 use super::module_call::Call;
-use super::problem::{Location, escaped};
+use super::problem::escaped;
 use super::required_providers::{self, Requirement};
 use super::syntax::{Block, Content};
 use crate::address::Tool;
 use crate::config::values::{ExpressionText, Variable};
 use crate::document::hcl::Constant;
+use crate::failure::Location;
 
 const RESOURCES: [&str; 4] = ["resource", "data", "ephemeral", "action"];
 

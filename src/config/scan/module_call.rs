@@ -3,12 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use super::problem::{
-    CONSTRAINT_NOT_TEXT, FoundProblems, Location, Problem, escaped, not_a_constraint,
-};
+use super::problem::{CONSTRAINT_NOT_TEXT, FoundProblems, Problem, escaped, not_a_constraint};
 use super::syntax::{Attribute, Block};
 use crate::address::{ModuleSource, is_identifier};
 use crate::config::values::{ExpressionText, Given, Scope, Value, ValueProblem};
+use crate::failure::{Location, Snippet};
 use crate::version::ModuleConstraints;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -31,6 +30,8 @@ pub struct ModuleCall {
     pub(in crate::config) arguments: BTreeMap<String, Given>,
     pub file: PathBuf,
     pub line: usize,
+    /// That line, unless the file must not be quoted.
+    pub snippet: Option<Snippet>,
     /// Whether the source is in a linked file outside the repository.
     pub(in crate::config) is_outside: bool,
     /// The test file's path below the module directory, if the module is called by a `run` block.
@@ -132,6 +133,7 @@ impl Call {
                 arguments: BTreeMap::new(),
                 file: self.at.file.to_path_buf(),
                 line: self.at.line,
+                snippet: self.at.snippet.clone(),
                 is_outside: self.source.as_ref().is_some_and(|it| it.at.is_outside),
                 test_file: self.test_file.clone(),
             }),
@@ -239,6 +241,7 @@ mod tests {
                 arguments: BTreeMap::new(),
                 file: PathBuf::new(),
                 line: 1,
+                snippet: None,
                 is_outside: false,
                 test_file: file.map(str::to_owned),
             };

@@ -3,26 +3,8 @@
 use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
-use crate::failure::{Classification, Classify, ExitCode, Problems};
-
-/// A location in a configuration file. Lines and columns are counted from 1, columns in characters.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Location {
-    /// The path of the file, which starts with the scanned directory as given.
-    pub file: Arc<Path>,
-    pub line: usize,
-    pub column: usize,
-    /// Whether a link leads to the file from the repository, which does not contain it.
-    pub is_outside: bool,
-}
-
-impl fmt::Display for Location {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}:{}", self.file.display(), self.line, self.column)
-    }
-}
+use crate::failure::{Classification, Classify, ExitCode, Location, Problems};
 
 #[derive(Debug)]
 pub struct Problem {
@@ -68,11 +50,15 @@ impl FoundProblems {
         }
         problems.sort_by(|a, b| a.at.cmp(&b.at));
         Err(ScanError::Invalid {
-            source: Problems::of(&problems),
+            source: listed(&problems),
             directory: directory.to_owned(),
             problems,
         })
     }
+}
+
+fn listed(problems: &[Problem]) -> Problems {
+    problems.iter().map(|it| (it.to_string(), it.at.snippet.clone())).collect()
 }
 
 impl fmt::Display for Problem {
@@ -110,7 +96,7 @@ impl ScanError {
             for problem in problems.iter_mut() {
                 problem.at.file = shown(&problem.at.file).into();
             }
-            *source = Problems::of(problems);
+            *source = listed(problems);
         }
     }
 

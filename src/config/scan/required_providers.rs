@@ -3,13 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use super::problem::{
-    CONSTRAINT_NOT_TEXT, FoundProblems, Location, Problem, escaped, not_a_constraint,
-};
+use super::problem::{CONSTRAINT_NOT_TEXT, FoundProblems, Problem, escaped, not_a_constraint};
 use super::syntax::{Attribute, Block};
 use crate::address::{ProviderAddr, ProviderSource, Tool};
 use crate::document::hcl::Constant;
-use crate::failure::with_causes;
+use crate::failure::{Location, with_causes};
 use crate::version::{ConstraintsError, ModuleConstraints, VersionConstraints};
 
 /// Each resource copies and compares the address of its provider. No file system could hold a longer one.

@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::declaration::{Import, ProviderBlock, TargetPlace};
 use super::module::Module;
-use super::problem::{FoundProblems, Location, Problem};
+use super::problem::{FoundProblems, Problem};
 use super::required_providers::{implied, provider_constraints};
 use super::syntax::Attribute;
 use crate::address::{ProviderAddr, ProviderSource, Tool};
 use crate::document::hcl::Constant;
+use crate::failure::Location;
 use crate::version::VersionConstraints;
 
 pub(super) struct Collector<'c> {

@@ -12,7 +12,7 @@ use super::declaration::Declarer;
 use super::file_set::{FileName, FileSet, Syntax};
 use super::module::{Module, StatePlace};
 use super::module_call::{Call, ModuleCall};
-use super::problem::{FoundProblems, Location, Problem, ScanError};
+use super::problem::{FoundProblems, Problem, ScanError};
 use super::requirements::Collector;
 use super::schema::{self, BodySchema};
 use super::source_file::SourceFile;
@@ -23,6 +23,7 @@ use crate::address::{ProviderAddr, Tool};
 use crate::config::values::{ExpressionText, Inputs, Scope, Variable};
 use crate::disk::Boundary;
 use crate::document::on_deep_stack;
+use crate::failure::Location;
 use crate::version::VersionConstraints;
 
 /// The maximum size of the files of one module. Links can make one file count thousands of times.

@@ -1,7 +1,7 @@
 //! The blocks and arguments of the language that this program needs, with their labels.
 
-use super::problem::Location;
 use crate::config::values::JsonStrings;
+use crate::failure::Location;
 
 /// The parts of a body to read. Everything else is skipped, because this program does not need it
 /// or a newer release of the tools has added it.

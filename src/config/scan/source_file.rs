@@ -4,24 +4,21 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::file_set::{FileName, Syntax};
-use super::problem::{Location, Problem};
+use super::problem::Problem;
 use crate::disk::{self, Boundary, LinkedFile};
 use crate::document::{MAX_HCL_BYTES, hcl};
-use crate::failure::with_causes;
+use crate::failure::{Location, Position, SourceText, with_causes};
 
 /// The maximum size of a JSON file in bytes. Generated files can be several megabytes large.
 const MAX_JSON_BYTES: u64 = 16 << 20;
 
-/// Beyond this, a column counts bytes. A generated file can be a single line with thousands of blocks.
-const LONG_LINE: usize = 1000;
-
 pub(super) struct SourceFile {
     path: Arc<Path>,
-    text: String,
-    /// The offset at which each line begins.
-    lines: Vec<usize>,
+    text: SourceText,
     /// See [`Location::is_outside`].
     is_outside: bool,
+    /// Whether errors may show its lines.
+    is_quotable: bool,
 }
 
 impl SourceFile {
@@ -37,7 +34,7 @@ impl SourceFile {
         } else {
             Arc::from(path.as_path())
         };
-        let at = Location { file: shown.clone(), line: 1, column: 1, is_outside: false };
+        let at = Location { column: Some(1), ..Location::new(&shown, 1) };
         let cap = match file.syntax {
             Syntax::Native => MAX_HCL_BYTES,
             Syntax::Json => MAX_JSON_BYTES,
@@ -56,45 +53,31 @@ impl SourceFile {
             Syntax::Json => String::from_utf8(bytes).ok(),
         };
         let text = text.ok_or_else(|| Problem::new(&at, "the file is not UTF-8 text"))?;
-        let text = text.strip_prefix('\u{feff}').unwrap_or(&text).to_owned();
-        Ok(Self { is_outside: outside.is_some(), ..Self::new(shown, text) })
-    }
-
-    pub(super) fn new(path: Arc<Path>, text: String) -> Self {
-        let breaks = text.match_indices('\n').map(|(at, _)| at + 1);
-        let lines = std::iter::once(0).chain(breaks).collect();
-        Self { path, text, lines, is_outside: false }
+        let text = SourceText::new(text.strip_prefix('\u{feff}').unwrap_or(&text));
+        let is_outside = outside.is_some();
+        let is_quotable = !is_outside && within.is_some_and(|within| within.may_quote(&path));
+        Ok(Self { path: shown, text, is_outside, is_quotable })
     }
 
     pub(super) fn text(&self) -> &str {
-        &self.text
+        self.text.as_str()
     }
 
     /// The location of a byte offset.
     pub(super) fn location(&self, offset: usize) -> Location {
-        let line = self.lines.partition_point(|start| *start <= offset);
-        let start = self.lines[line - 1];
-        let before = self.text.get(start..offset).filter(|before| before.len() <= LONG_LINE);
-        let column = before.map_or(offset - start, |before| before.chars().count()) + 1;
-        self.location_at(line, column)
+        self.location_at(self.text.position(offset))
     }
 
     /// The location that a parser reports as line and column.
-    pub(super) fn location_at(&self, line: usize, column: usize) -> Location {
-        Location { file: self.path.clone(), line, column, is_outside: self.is_outside }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn offsets_become_lines_and_columns() {
-        let file = SourceFile::new(Arc::from(Path::new("a.tf")), "aé\nb\n".to_owned());
-        for (offset, shown) in [(0, "a.tf:1:1"), (3, "a.tf:1:3"), (4, "a.tf:2:1"), (6, "a.tf:3:1")]
-        {
-            assert_eq!(file.location(offset).to_string(), shown);
+    pub(super) fn location_at(&self, position: Position) -> Location {
+        let Position { line, column } = position;
+        let snippet = self.is_quotable.then(|| self.text.snippet(position));
+        Location {
+            file: self.path.clone(),
+            line,
+            column: Some(column),
+            is_outside: self.is_outside,
+            snippet,
         }
     }
 }

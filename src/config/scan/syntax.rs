@@ -1,8 +1,8 @@
 //! Blocks and arguments from either syntax, as far as this program needs them.
 
-use super::problem::Location;
 use crate::config::values::ExpressionText;
 use crate::document::hcl::Constant;
+use crate::failure::Location;
 
 /// The part of a file or block that the schema selects.
 #[derive(Debug, Clone, Default)]

@@ -12,6 +12,7 @@ use super::problem::ValueProblem;
 use super::text::ExpressionText;
 use super::variable::constant_within;
 use crate::document::{hcl, on_deep_stack};
+use crate::failure::SourceText;
 
 /// The values in a file such as `terraform.tfvars`, or the reason why it cannot be parsed. The
 /// reason never quotes the file, because it may contain secrets.
@@ -27,9 +28,7 @@ pub(in crate::config) fn values_of_file(
     }
     let read = || {
         let body = hcl::scan(text).map_err(|error| {
-            let before = text.get(..error.at).unwrap_or(text);
-            let line = before.matches('\n').count() + 1;
-            not_valid(line, error.problem)
+            not_valid(SourceText::new(text).position(error.at).line, error.problem)
         })?;
         let budget = Budget::of_text(text);
         let value = |attribute: &hcl::Attribute<'_>| {

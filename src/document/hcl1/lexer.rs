@@ -2,7 +2,7 @@
 
 use super::escape::{Escapes, unescape};
 use super::syntax_error::SyntaxError;
-use super::tree::Position;
+use crate::failure::{Position, SourceText};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Token {
@@ -53,19 +53,19 @@ pub(super) enum Flavour {
 /// Splits a text into tokens.
 pub(super) struct Lexer<'t> {
     rest: &'t str,
-    position: Position,
+    source: SourceText,
     flavour: Flavour,
 }
 
 impl<'t> Lexer<'t> {
     pub(super) fn new(text: &'t str, flavour: Flavour) -> Self {
-        Self { rest: text, position: Position { line: 1, column: 1 }, flavour }
+        Self { rest: text, source: SourceText::new(text), flavour }
     }
 
     /// The next token and its position, after skipping whitespace and comments.
     pub(super) fn next(&mut self) -> Result<(Token, Position), SyntaxError> {
         self.skip_blanks()?;
-        let start = self.position;
+        let start = self.position();
         let Some(first) = self.peek() else {
             return Ok((Token::End, start));
         };
@@ -86,7 +86,7 @@ impl<'t> Lexer<'t> {
     }
 
     fn single(&mut self, token: Token) -> Token {
-        self.bump();
+        self.take(1);
         token
     }
 
@@ -94,23 +94,14 @@ impl<'t> Lexer<'t> {
         self.rest.chars().next()
     }
 
-    fn bump(&mut self) -> Option<char> {
-        let next = self.peek()?;
-        self.rest = &self.rest[next.len_utf8()..];
-        if next == '\n' {
-            self.position = Position { line: self.position.line + 1, column: 1 };
-        } else {
-            self.position.column += 1;
-        }
-        Some(next)
+    fn position(&self) -> Position {
+        self.source.position(self.source.as_str().len() - self.rest.len())
     }
 
     /// Consumes and returns `count` bytes, which must end at a character boundary.
     fn take(&mut self, count: usize) -> &'t str {
-        let (taken, _) = self.rest.split_at(count);
-        for _ in taken.chars() {
-            self.bump();
-        }
+        let taken;
+        (taken, self.rest) = self.rest.split_at(count);
         taken
     }
 
@@ -134,7 +125,7 @@ impl<'t> Lexer<'t> {
             return Ok(false);
         }
         let Some(end) = self.rest[2..].find("*/") else {
-            return Err(SyntaxError::new(self.position, "this comment is not closed"));
+            return Err(SyntaxError::new(self.position(), "this comment is not closed"));
         };
         self.take(end + 4);
         Ok(true)
@@ -142,7 +133,7 @@ impl<'t> Lexer<'t> {
 
     fn word(&mut self) -> Result<Token, SyntaxError> {
         let continues = |c: char| c == '_' || c == '-' || c == '.' || c.is_alphanumeric();
-        let start = self.position;
+        let start = self.position();
         let end = self.rest.find(|c| !continues(c)).unwrap_or(self.rest.len());
         let word = self.take(end);
         match (word, self.flavour) {
@@ -157,7 +148,7 @@ impl<'t> Lexer<'t> {
     }
 
     fn number(&mut self) -> Result<Token, SyntaxError> {
-        let start = self.position;
+        let start = self.position();
         let mut previous = '\0';
         let end = self
             .rest
@@ -181,7 +172,7 @@ impl<'t> Lexer<'t> {
     }
 
     fn quoted(&mut self) -> Result<Token, SyntaxError> {
-        let start = self.position;
+        let start = self.position();
         let Some(length) = quoted_length(self.rest, self.flavour) else {
             return Err(SyntaxError::new(start, "this string is not closed on its line"));
         };

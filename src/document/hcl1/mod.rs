@@ -23,4 +23,4 @@ mod tree;
 
 pub use parser::{MAX_BYTES, MAX_DEPTH, parse};
 pub use syntax_error::SyntaxError;
-pub use tree::{Body, Item, Key, Position, Value, ValueKind};
+pub use tree::{Body, Item, Key, Value, ValueKind};

@@ -3,7 +3,8 @@
 use super::json;
 use super::lexer::{Flavour, Lexer, Token};
 use super::syntax_error::SyntaxError;
-use super::tree::{Body, Item, Key, Position, Value, ValueKind};
+use super::tree::{Body, Item, Key, Value, ValueKind};
+use crate::failure::{Position, SourceText};
 
 /// The maximum size of a text in bytes. Real files have a few hundred.
 pub const MAX_BYTES: u64 = 4 << 20;
@@ -21,7 +22,8 @@ pub fn parse(bytes: &[u8]) -> Result<Body, SyntaxError> {
     let text = match std::str::from_utf8(bytes) {
         Ok(text) => text,
         Err(error) => {
-            let position = position_after(&bytes[..error.valid_up_to()]);
+            let position =
+                SourceText::new(String::from_utf8_lossy(bytes)).position(error.valid_up_to());
             return Err(SyntaxError::new(position, "the file is not UTF-8 text"));
         }
     };
@@ -29,12 +31,6 @@ pub fn parse(bytes: &[u8]) -> Result<Body, SyntaxError> {
         return json::parse(text);
     }
     Parser::new(text, Flavour::Native)?.file()
-}
-
-fn position_after(valid: &[u8]) -> Position {
-    let text = String::from_utf8_lossy(valid);
-    let last_line = text.rsplit('\n').next().unwrap_or_default();
-    Position { line: text.matches('\n').count() + 1, column: last_line.chars().count() + 1 }
 }
 
 /// A parser that looks one token ahead.

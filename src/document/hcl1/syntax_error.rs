@@ -1,6 +1,6 @@
 //! Syntax errors in HCL 1.
 
-use super::tree::Position;
+use crate::failure::Position;
 
 /// The first syntax error in a text.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

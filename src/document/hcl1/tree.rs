@@ -1,19 +1,6 @@
 //! The tree for HCL 1 and its JSON syntax.
 
-use std::fmt;
-
-/// A position in a text. Lines and columns are counted from 1, columns in characters.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Position {
-    pub line: usize,
-    pub column: usize,
-}
-
-impl fmt::Display for Position {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}", self.line, self.column)
-    }
-}
+use crate::failure::Position;
 
 /// The items of a file or object in the order in which they were written. Nothing is merged.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]

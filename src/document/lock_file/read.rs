@@ -16,11 +16,17 @@ use super::{Locks, ProviderLock};
 use crate::address::{ProviderAddr, Tool};
 use crate::document::hcl::{Attribute, Block, Expression};
 use crate::document::hcl_file::{HclFileError, Refusal, Refusals, read_hcl_file};
-use crate::failure::Classify;
+use crate::failure::{Classify, Hint, hint};
 use crate::hash::PackageHash;
 use crate::version::{Version, VersionConstraints};
 
-const CONFLICT_HINT: &str = "keep one side, e.g. with `git checkout --ours .terraform.lock.hcl`, then run `provender install` to complete it";
+fn conflict_hint() -> Hint {
+    hint!(
+        "keep one side, e.g. with `git checkout --ours .terraform.lock.hcl`, then run ",
+        retry["install"],
+        " to complete it"
+    )
+}
 
 /// How to read `constraints` that are invalid or not in canonical form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,7 +47,7 @@ impl Locks {
 
     /// Like [`Self::parse`], with a choice about `constraints`.
     pub fn parse_with(text: &str, tool: Tool, odd: OddConstraints) -> Result<Self, HclFileError> {
-        read_hcl_file(text, CONFLICT_HINT, |body, refusals| {
+        read_hcl_file(text, conflict_hint(), |body, refusals| {
             let mut reader = Reader { tool, odd, locks: Self::default(), refusals };
             for attribute in &body.attributes {
                 reader.refuse_argument(attribute);
@@ -172,8 +178,10 @@ impl Reader<'_> {
         let canonical = read.as_ref().ok()?.to_string();
         if text != canonical {
             let refusal = format!("`{argument}` has `{text}`, which is not in canonical form");
-            let repair = if argument == "constraints" { ", or run `provender lock`" } else { "" };
-            let hint = format!("write it as `{canonical}`{repair}");
+            let mut hint = hint!("write it as `{canonical}`");
+            if argument == "constraints" {
+                hint = hint.or(hint!("run ", ["lock"]));
+            }
             self.refusals.add(at, Refusal::from(refusal).with_hint(hint));
         }
         read.ok()

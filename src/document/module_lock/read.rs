@@ -20,14 +20,21 @@ use crate::address::{CallKey, OutsidePackage, PackageDir};
 use crate::document::hcl::{Attribute, Block};
 use crate::document::hcl_file::{HclFileError, Refusal, Refusals, read_hcl_file};
 use crate::document::{CommitIdError, PackageIdentity};
+use crate::failure::{Hint, hint};
 use crate::hash::{HashScheme, PackageHash, Sha256Digest};
 use crate::version::{ModuleVersion, ModuleVersionError};
 
-const CONFLICT_HINT: &str = "keep one side, e.g. with `git checkout --ours .provender.lock.hcl`, then run `provender lock` to complete it";
+fn conflict_hint() -> Hint {
+    hint!(
+        "keep one side, e.g. with `git checkout --ours .provender.lock.hcl`, then run ",
+        retry["lock"],
+        " to complete it"
+    )
+}
 
 impl ModuleLock {
     pub fn parse(text: &str) -> Result<Self, HclFileError> {
-        read_hcl_file(text, CONFLICT_HINT, |body, refusals| {
+        read_hcl_file(text, conflict_hint(), |body, refusals| {
             let mut reader = Reader { lock: Self::default(), refusals };
             for attribute in &body.attributes {
                 reader.refuse_unknown("argument", attribute.name, attribute.at);

@@ -38,11 +38,9 @@ const RULES_ONLY: &str =
 impl ProjectFile {
     /// Reads the text of the project file at `path`.
     pub fn parse(text: &str, path: &str) -> Result<Self, HclFileError> {
-        read_hcl_file(text, "keep one side, or both", |body, refusals| {
+        read_hcl_file(text, "keep one side, or both".into(), |body, refusals| {
             let rules = ReleaseRules { file: path.to_owned(), ..ReleaseRules::none() };
-            let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-            let line_ends = text.match_indices('\n').map(|(at, _)| at).collect();
-            let mut reader = Reader { file: Self::default(), rules, refusals, line_ends };
+            let mut reader = Reader { file: Self::default(), rules, refusals };
             for argument in &body.attributes {
                 reader.read_argument(argument);
             }
@@ -58,8 +56,6 @@ struct Reader<'r> {
     file: ProjectFile,
     rules: ReleaseRules,
     refusals: &'r mut Refusals,
-    /// The offsets of the line ends in the text.
-    line_ends: Vec<usize>,
 }
 
 /// The valid arguments of a `provider` or `module` block.
@@ -197,7 +193,7 @@ impl Reader<'_> {
         }
         if let Some(releases) = self.label(block, read_releases) {
             let text = block.labels.first().map(ToString::to_string).unwrap_or_default();
-            let line = self.line_ends.partition_point(|end| *end < block.at) + 1;
+            let line = self.refusals.line(block.at);
             self.rules.rulings.push(Ruling { permission, releases, reason, text, line });
         }
     }

@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use jiff::tz::Offset;
 
 use super::AgeScope;
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::failure::{Classification, Classify, ExitCode, hint};
 
 /// A release that must not be chosen.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -91,18 +91,21 @@ impl Classify for RefusedRelease {
         let allow = format!("`allow \"{}@{}\" {{}}`", self.addr, self.version);
         let needed_by: Vec<String> = self.needed_by.iter().map(|it| format!("`{it}`")).collect();
         let needed_by = needed_by.join(", ");
-        let needed = (!needed_by.is_empty()).then(|| format!("it is needed by {needed_by}"));
+        let needed = (!needed_by.is_empty()).then(|| hint!("it is needed by {needed_by}"));
         let hints = match &self.refusal {
             Refusal::Denied { .. } => vec![
-                "run `provender lock --upgrade` to select another version if the lock file has this one"
-                    .to_owned(),
-                format!("to use it anyway, add {allow} to the end of the project file"),
+                hint!(
+                    "run ",
+                    ["lock", "--upgrade"],
+                    " to select another version if the lock file has this one"
+                ),
+                hint!("to use it anyway, add {allow} to the end of the project file"),
             ],
-            Refusal::TooNew { scope: AgeScope::All, .. } => vec![format!(
+            Refusal::TooNew { scope: AgeScope::All, .. } => vec![hint!(
                 "to use it now, add {allow} to the project file, or pass `--min-age 0d`"
             )],
             Refusal::TooNew { scope: AgeScope::SomePackages, .. } | Refusal::After { .. } => {
-                vec![format!("to use it now, add {allow} to the project file")]
+                vec![hint!("to use it now, add {allow} to the project file")]
             }
         };
         ExitCode::NotFound.hints(needed.into_iter().chain(hints))

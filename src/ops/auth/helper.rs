@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::auth::StorageError;
+use crate::auth::Storage;
 use crate::config::cli_config::HelperPlace;
 use crate::disk::{self, DiskError};
 use crate::failure::{Diagnostic, ExitCode};
@@ -13,7 +13,7 @@ pub const HELPER_PROGRAM: &str = "terraform-credentials-provender";
 
 /// Installs `program` as a symbolic link on Unix and as a copy elsewhere, and returns the path.
 pub fn install_helper(program: &Path, place: Option<HelperPlace>) -> Result<PathBuf, Diagnostic> {
-    let HelperPlace { dir, hides } = place.ok_or(StorageError::NoHome)?;
+    let HelperPlace { dir, hides } = place.ok_or_else(Storage::no_home)?;
     if let Some(hidden) = hides {
         let (dir, hidden) = (dir.display(), hidden.display());
         let error = format!(

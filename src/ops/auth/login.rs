@@ -8,7 +8,7 @@ use url::Url;
 
 use crate::address::Hostname;
 use crate::auth::login::Page;
-use crate::auth::{ConfirmedHosts, CredentialsHelper, Edited, HelperError, Storage, variable_for};
+use crate::auth::{ConfirmedHosts, CredentialsHelper, Edited, Storage, variable_for};
 use crate::config::cli_config::tofu_xdg_config_dir;
 use crate::config::{CliConfig, Environment, environment, home_dir};
 use crate::document::oauth::TokenResponse;
@@ -71,7 +71,7 @@ pub struct LoginOutcome {
 pub async fn log_in(
     request: &LoginRequest,
     parts: &LoginParts<'_>,
-    helper: Option<Result<CredentialsHelper, HelperError>>,
+    helper: Option<Result<CredentialsHelper, Diagnostic>>,
     dialog: Arc<dyn LoginDialog>,
 ) -> Result<LoginOutcome, Diagnostic> {
     let host = &request.host;

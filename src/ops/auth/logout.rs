@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use crate::address::Hostname;
-use crate::auth::{Credentials, CredentialsHelper, CredentialsSource, HelperError, Storage};
+use crate::auth::{Credentials, CredentialsHelper, CredentialsSource, Storage};
 use crate::failure::Diagnostic;
 use crate::ops::{LoginParts, auth_status};
 
@@ -22,7 +22,7 @@ pub struct LogoutOutcome {
 pub async fn log_out(
     host: &Hostname,
     parts: &LoginParts<'_>,
-    helper: Option<Result<CredentialsHelper, HelperError>>,
+    helper: Option<Result<CredentialsHelper, Diagnostic>>,
     reread: impl FnOnce() -> Credentials,
 ) -> Result<LogoutOutcome, Diagnostic> {
     let storage = Storage::of(host, parts.config, parts.file.as_deref(), helper)?;

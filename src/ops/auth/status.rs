@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::address::Hostname;
-use crate::auth::{Credentials, CredentialsSource, HelperError, StorageError};
+use crate::auth::{Credentials, CredentialsSource};
 use crate::failure::{Diagnostic, ExitCode, hint};
 use crate::ops::auth::way::by_hand;
 use crate::secret::Secret;
@@ -17,7 +17,7 @@ pub struct HostStatus {
     /// Whether the source has a usable token.
     pub has_token: bool,
     /// Why the credentials helper could not be asked.
-    pub failure: Option<HelperError>,
+    pub failure: Option<Diagnostic>,
 }
 
 /// The status of `hosts`. Without hosts, it covers all hosts in variables and files, and those
@@ -66,7 +66,7 @@ pub async fn auth_token(host: &Hostname, credentials: &Credentials) -> Result<Se
         let hint = "fix the token there; it must be text without control characters";
         return Err(error.hint(hint).into());
     }
-    if let Some(found) = credentials.from_helper(host).await.map_err(StorageError::from)? {
+    if let Some(found) = credentials.from_helper(host).await? {
         return Ok(found.token);
     }
     credentials.warn_of_unread(host);

@@ -6,7 +6,7 @@ use crate::address::Hostname;
 use crate::auth::variable_for;
 use crate::document::{Grant, LoginService, LoginServiceError};
 use crate::failure::{Diagnostic, ExitCode, Hint, hint};
-use crate::registry::{DiscoveryError, ServiceId, Services};
+use crate::registry::{ServiceId, Services};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum LoginWay {
@@ -50,9 +50,7 @@ pub fn login_way(host: &Hostname, services: &Services) -> Result<LoginWay, Diagn
             Ok(LoginWay::Paste { tfe })
         }
         (Err(_), Some(source)) => Err(invalid_service(&host, &source)),
-        (Err(source @ DiscoveryError::ServiceUrl { .. }), None) => {
-            Err(discovery_error(&host, source))
-        }
+        (Err(source), None) if services.offers(TFE) => Err(discovery_error(&host, source)),
         (Err(_), None) => {
             let names = ["login", "tfe"].into_iter();
             let others: Vec<String> = names.flat_map(|name| services.versions_of(name)).collect();

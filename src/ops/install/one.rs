@@ -137,7 +137,7 @@ impl Installer<'_> {
         let published = meta.published();
         let (id, store) = (meta.id, self.store.clone());
         let package = on_blocking_pool(move || UnpackedPackage::examine(id, dir)).await;
-        let package = package.map_err(|error| PackageFailure::Unpacked(error.into()))?;
+        let package = package.map_err(PackageFailure::Unpacked)?;
         let (package, staged) = on_blocking_pool(move || {
             let staged = store.stage_unpacked(&package);
             staged.map(|staged| (package, staged))

@@ -101,7 +101,7 @@ impl Hasher<'_> {
         if let PackageLocation::Directory(dir) = &meta.location {
             let (id, dir) = (meta.id.clone(), dir.clone());
             let package = on_blocking_pool(move || UnpackedPackage::examine(id, dir)).await;
-            let package = package.map_err(|error| PackageFailure::Unpacked(error.into()))?;
+            let package = package.map_err(PackageFailure::Unpacked)?;
             return Ok(HashedPackage {
                 verdict: Verdict::Unauthenticated,
                 size: None,

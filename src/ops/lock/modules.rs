@@ -229,7 +229,7 @@ impl Follower for Site<'_, '_> {
 
     async fn enter(&mut self, wanted: Wanted, result: Result<Read, ModuleInstallError>) {
         let Wanted { mut call, locked, .. } = wanted;
-        call.place.file = self.locker.scratch.shown(&call.place.file);
+        call.place.file = self.locker.scratch.shown(&call.place.file).into();
         match (result, locked) {
             (Ok(Read { dir, package, locked }), _) => {
                 self.tree.walk.place(&call.key, Some(package), dir, locked.version.clone());

@@ -398,10 +398,11 @@ impl Import<'_> {
             .copy_mirrored(&from, &ServedRepository::new(&tree, "repository"))
             .await
             .map_err(damaged)?;
-        let url = Url::from_file_path(copy.unchecked()).map_err(|()| ModuleFetchError::BadUrl)?;
+        let url =
+            Url::from_file_path(copy.unchecked()).map_err(|()| ModuleFetchError::bad_url())?;
         let query = commit.map(|commit| format!("?ref={commit}")).unwrap_or_default();
         let module = RemoteModule::parse_full(&format!("git::{url}{query}"), self.packages.tool);
-        let module = module.map_err(|_| ModuleFetchError::BadUrl)?;
+        let module = module.map_err(|_| ModuleFetchError::bad_url())?;
         let part = CheckoutPart::of(GitSource::of(&NamedModule { module, by: SpecifiedBy::User })?);
         let bare = self.packages.repository_at(place);
         let (update, refused) = loop {
@@ -410,7 +411,7 @@ impl Import<'_> {
             if let (PresentCheck::Bytes, [tag, ..]) =
                 (self.packages.present, &update.moved_tags[..])
             {
-                return Err(ModuleFetchError::MovedTag { tag: tag.clone() }.into());
+                return Err(ModuleFetchError::moved_tag(tag).into());
             }
             let refused = update.keep_known().await?;
             if self.packages.publish(&update, &bare).await? == Publication::Complete {
@@ -495,5 +496,5 @@ fn format_of(archive: &TempFile) -> Result<ModuleFormat, Diagnostic> {
     let (path, mut start) = (archive.path(), Vec::new());
     let file = File::open(path).map_err(DiskError::on("open", path))?;
     file.take(8).read_to_end(&mut start).map_err(DiskError::on("read", path))?;
-    ModuleFormat::of_content(&start).ok_or_else(|| ModuleFetchError::SingleFile.into())
+    ModuleFormat::of_content(&start).ok_or_else(|| ModuleFetchError::single_file().into())
 }

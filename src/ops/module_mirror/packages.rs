@@ -12,10 +12,9 @@ use tokio::sync::{Mutex, MutexGuard};
 use super::MirrorModulesRequest;
 use super::expected::{Expected, FarSideFit};
 use crate::address::{ModuleAddr, PackageDir, PackagePlace, PackagePlaceError, Tool};
-use crate::config::CallPlace;
 use crate::disk::{self, DiskError, FileLock, LocalCopy, RootedPath, TempFile};
 use crate::document::{KeptFile, ModuleEvidence, PackageIdentity};
-use crate::failure::{Diagnostic, ExitCode};
+use crate::failure::{Diagnostic, ExitCode, Location};
 use crate::ops::blocking::on_blocking_pool;
 use crate::ops::mirror::lock::{lock_file, lock_mirror};
 use crate::ops::modules::packages::PackageOrigin;
@@ -123,8 +122,8 @@ impl<'p> Packages<'p> {
 
     /// Describes the position of a call. Files that were only unpacked for reading are shown by
     /// their path in the package.
-    pub(super) fn shown_place(&self, place: &CallPlace) -> String {
-        CallPlace { file: self.scratch.shown(&place.file), line: place.line }.to_string()
+    pub(super) fn shown_place(&self, place: &Location) -> String {
+        Location::new(self.scratch.shown(&place.file), place.line).to_string()
     }
 
     /// The limits for unpacking.
@@ -423,7 +422,7 @@ impl<'p> Packages<'p> {
     ) -> Result<(PathBuf, PackageIdentity, ModuleEvidence), ModuleInstallError> {
         let dir = self.fresh_dir().await?;
         let GotModule::Files(identity) = self.origins.fetch(origin, &dir).await? else {
-            return Err(ModuleFetchError::DiskOfOthers.into());
+            return Err(ModuleFetchError::local_path_in_download().into());
         };
         refuse_too_large(&dir).await?;
         let mut evidence = ModuleEvidence::of(origin.redacted());
@@ -468,7 +467,7 @@ fn pack(
     limits: ModuleLimits,
 ) -> Result<(TempFile, KeptFile, Vec<String>), ModuleInstallError> {
     let archive = TempFile::create_beside(place)?;
-    let left_out = pack_module(module, archive.file(), limits).map_err(Diagnostic::from)?;
+    let left_out = pack_module(module, archive.file(), limits)?;
     let file = kept_file(archive.path())?;
     Ok((archive, file, left_out))
 }

@@ -55,7 +55,7 @@ impl Packages<'_> {
                 // Fetched modules must not decide which local files are read or published.
                 return match module.by {
                     SpecifiedBy::User => self.unserved(module, expected, label, ON_DISK).await,
-                    SpecifiedBy::Others => Err(ModuleFetchError::DiskOfOthers.into()),
+                    SpecifiedBy::Others => Err(ModuleFetchError::local_path_in_download().into()),
                 };
             }
             match source.getter().as_str() {
@@ -63,7 +63,7 @@ impl Packages<'_> {
                     SentOn::Nowhere => self.archive(module, expected).await,
                     SentOn::Unknown => Ok(Obtained::planned()),
                     SentOn::To(_) | SentOn::Newly(_) if hops == MAX_HOPS => {
-                        Err(ModuleFetchError::TooManyHops { limit: MAX_HOPS }.into())
+                        Err(ModuleFetchError::too_many_hops(MAX_HOPS).into())
                     }
                     SentOn::To(next) => self.remote_part(&next, expected, label, hops).await,
                     SentOn::Newly(next) => {
@@ -454,7 +454,7 @@ pub(super) struct Asked {
 
 impl Asked {
     fn of(module: &RemoteModule) -> Result<Self, ModuleInstallError> {
-        let bad = || ModuleInstallError::from(ModuleFetchError::BadUrl);
+        let bad = || ModuleInstallError::from(ModuleFetchError::bad_url());
         let mut url = Url::parse(module.url()).map_err(|_| bad())?;
         let mut pairs = query_pairs(url.query().unwrap_or_default()).ok_or_else(bad)?;
         pairs.retain(|(key, _)| !KEYS_OF_TOOLS.contains(&key.as_str()));
@@ -470,7 +470,7 @@ impl Asked {
 
     /// Like [`Self::of`], for a repository, whose URL may end with `.git` or not.
     pub(super) fn of_repository(url: &str) -> Result<Self, ModuleInstallError> {
-        let bad = || ModuleInstallError::from(ModuleFetchError::BadUrl);
+        let bad = || ModuleInstallError::from(ModuleFetchError::bad_url());
         let mut url = Url::parse(url).map_err(|_| bad())?;
         let path = url.path().trim_end_matches('/');
         let path = path.strip_suffix(".git").unwrap_or(path).to_owned();

@@ -6,7 +6,6 @@ use crate::document::RefusedRelease;
 use crate::failure::{Citation, Classification, Classify, Diagnostic, ExitCode};
 use crate::ops::{ModuleMismatch, ModuleOrigins};
 use crate::package::{DirectoryHashError, ModuleFilesError};
-use crate::registry::ModuleRegistryError;
 use crate::source::ModuleFetchError;
 
 /// Why a module could not be installed or mirrored.
@@ -69,12 +68,6 @@ impl From<DiskError> for ModuleInstallError {
 
 impl From<ModuleFilesError> for ModuleInstallError {
     fn from(error: ModuleFilesError) -> Self {
-        Self::Other(error.into())
-    }
-}
-
-impl From<ModuleRegistryError> for ModuleInstallError {
-    fn from(error: ModuleRegistryError) -> Self {
         Self::Other(error.into())
     }
 }

@@ -125,16 +125,14 @@ impl ModuleOrigins {
                 Ok((ModulePackage::Release(addr.clone(), version), Subdir::Literal(dir)))
             }
             ModuleSource::Remote(module) if module.is_on_disk() && !call.is_own => {
-                Err(ModuleFetchError::DiskOfOthers.into())
+                Err(ModuleFetchError::local_path_in_download().into())
             }
             ModuleSource::Remote(module) => {
                 let by = if call.is_named { SpecifiedBy::User } else { SpecifiedBy::Others };
                 let module = module.with_subdir("");
                 Ok((ModulePackage::Remote(NamedModule { module, by }), Subdir::Pattern(dir)))
             }
-            ModuleSource::Local(path) => {
-                Err(ModuleFetchError::NoLocal { path: path.into() }.into())
-            }
+            ModuleSource::Local(path) => Err(ModuleFetchError::no_local(path.as_ref()).into()),
         }
     }
 

@@ -106,7 +106,7 @@ fn place(
     // The directory may be a link in the package.
     let module = real(&subdir.under(package))?;
     let module = RootedPath::new(real(package)?).at(&module);
-    disk::detach(package, &module)?;
+    disk::detach(package, &module).context("cannot extract its directory from the package")?;
     Ok(disk::fill_dir(staged, &module, dir)?)
 }
 

@@ -277,10 +277,7 @@ impl Fetcher<'_> {
             PackageLocation::Url(url) => url,
             PackageLocation::Archive(archive) => return copy_archive(meta, archive, file).await,
             PackageLocation::Directory(dir) => {
-                return Err(PackageFailure::Source(SourceError::OnlyUnpacked {
-                    id: Box::new(meta.id.clone()),
-                    dir: dir.clone(),
-                }));
+                return Err(PackageFailure::Source(SourceError::only_unpacked(&meta.id, dir)));
             }
         };
         let progress = PackageProgress {

@@ -16,7 +16,7 @@ use crate::document::{
     AvailableVersions, OfferedVersion, PackageId, Refusal, RefusedRelease, Shasums, Verdict,
     Voucher, Withheld,
 };
-use crate::failure::with_causes;
+use crate::failure::{ExitCode, hint, with_causes};
 use crate::hash::{PackageHash, Sha256Digest};
 use crate::http::Memo;
 use crate::ops::blocking::on_blocking_pool;
@@ -119,11 +119,16 @@ impl ProvedMirrorSource {
     async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
         if let Some(reason) = self.hidden(&id.addr).await?.get(&id.version) {
             let dir = self.store.root();
-            let (id, reason) = (Box::new(id.clone()), reason.clone());
-            return Err(SourceError::Hidden { id, dir, reason });
+            let dir = dir.display();
+            let error = ExitCode::NotFound
+                .error(format!("the mirror `{dir}` hides {id}, which is {reason}"));
+            let hint = hint!("select another version").or(
+                hint!("run ", retry["mirror", "--to", dir], " with a project file that allows it"),
+            );
+            return Err(SourceError::NotFound(error.hint(hint)));
         }
         let meta = self.found.package_meta(id).await?;
-        let unproved = |reason: String| SourceError::Unproved { id: Box::new(id.clone()), reason };
+        let unproved = |reason: String| SourceError::unproved(id, reason);
         let proofs = self.proofs(&id.addr).await.map_err(|error| {
             if let MirrorError::Disk(error) = error {
                 error.into()

@@ -13,11 +13,10 @@ use std::path::PathBuf;
 use crate::address::{Hostname, ProviderAddr};
 use crate::config::scan::StatePlace;
 use crate::config::{
-    CallPlace, ModuleFailure, ModuleProblem, ModuleWalk, OpenCall, RootModule, providers_in_state,
-    state_files,
+    ModuleFailure, ModuleProblem, ModuleWalk, OpenCall, RootModule, providers_in_state, state_files,
 };
 use crate::document::LOCK_FILE_NAME;
-use crate::failure::{Diagnostic, ResultExt};
+use crate::failure::{Diagnostic, Location, ResultExt};
 use crate::ops::Warnings;
 use crate::ops::modules::install::start_walk;
 use crate::ops::modules::place::ModulesPlace;
@@ -29,7 +28,7 @@ pub struct RootRequirements {
     /// Every required provider, with the constraints of all modules.
     pub requirements: BTreeMap<ProviderAddr, VersionConstraints>,
     /// Where they are required.
-    pub places: BTreeMap<ProviderAddr, CallPlace>,
+    pub places: BTreeMap<ProviderAddr, Location>,
     /// Those that only the state needs.
     pub of_state: BTreeSet<ProviderAddr>,
     /// The hosts of registries that only modules of others need.
@@ -49,7 +48,7 @@ impl RootRequirements {
     /// commands do.
     pub(in crate::ops) fn missing_module(&self) -> Option<Diagnostic> {
         let OpenCall { key, place, .. } = self.not_installed.first()?;
-        let problem = ModuleProblem::NotInstalled;
+        let problem = ModuleProblem::not_installed();
         let failure = ModuleFailure { key: key.to_string(), place: place.clone(), problem };
         Some(Diagnostic::from(failure))
     }

@@ -8,9 +8,8 @@ use futures_util::stream;
 use tracing::Instrument;
 
 use crate::address::{ProviderAddr, Tool};
-use crate::config::CallPlace;
 use crate::document::ReleaseRules;
-use crate::failure::{Citation, Diagnostic, ExitCode, hint};
+use crate::failure::{Citation, Diagnostic, ExitCode, Location, hint};
 use crate::ops::SourcedRoot;
 use crate::ops::packages::selection::{Candidates, versions_error};
 use crate::ops::spans::provider_span;
@@ -26,7 +25,7 @@ pub(in crate::ops) struct Question<'r> {
     pub(in crate::ops) addr: &'r ProviderAddr,
     pub(in crate::ops) constraints: &'r VersionConstraints,
     /// Where the root module requires each of its providers.
-    pub(in crate::ops) places: &'r BTreeMap<ProviderAddr, CallPlace>,
+    pub(in crate::ops) places: &'r BTreeMap<ProviderAddr, Location>,
     /// The version that the lock file selects; `None` if the source has to be asked.
     pub(in crate::ops) locked: Result<Option<Version>, Diagnostic>,
     /// The version that is locked now, whether it stays or not.
@@ -120,7 +119,7 @@ async fn ask<'r>(addr: &'r ProviderAddr, askers: Vec<Question<'r>>) -> Selected<
         }
         Err(source) => {
             let is_missing = (source.is_absence()
-                || matches!(source, SourceError::ProviderNowhere { .. }))
+                || matches!(source, SourceError::ProviderNowhere(_)))
                 && !matches!(source, SourceError::Offline);
             let error = versions_error(addr, source);
             let failure = |asker: &Question<'_>| {

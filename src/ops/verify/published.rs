@@ -183,7 +183,7 @@ fn enter_absent(account: &mut Account, id: PackageId, locks: &LocksOf<'_>, error
     let lacks_version = error.is_absence() && !matches!(error, SourceError::Offline);
     let kind = if lacks_platform || lacks_version {
         FindingKind::NotPublished
-    } else if matches!(error, SourceError::Signature { .. })
+    } else if matches!(error, SourceError::Signature(_))
         && error.exit_code() == ExitCode::Verification
     {
         FindingKind::BadSignature

@@ -9,6 +9,7 @@ use sha1::Sha1;
 use sha2::{Digest, Sha256, Sha512};
 
 use crate::disk::{ReadBuffer, open_file};
+use crate::failure::{Diagnostic, ExitCode};
 
 /// A digest of one of the four supported kinds.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -40,19 +41,9 @@ pub enum ChecksumSource {
     File(String),
 }
 
-/// Why a text is not a checksum.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum ChecksumTextError {
-    #[error("`{0}` is not a checksum type; expected `md5`, `sha1`, `sha256` or `sha512`")]
-    Kind(String),
-    /// Characters that are not hex digits, or the wrong number of digits for the kind.
-    #[error("`{0}` is not a checksum: wrong number of hexadecimal digits")]
-    Digits(String),
-}
-
 impl ChecksumSource {
     /// Parses `HEX`, `KIND:HEX` or `file:URL`.
-    pub fn parse(text: &str) -> Result<Self, ChecksumTextError> {
+    pub fn parse(text: &str) -> Result<Self, Diagnostic> {
         match text.split_once(':') {
             Some(("file", url)) => Ok(Self::File(url.to_owned())),
             Some((kind, hex)) => ModuleChecksum::of_kind(kind, hex).map(Self::Digest),
@@ -62,21 +53,23 @@ impl ChecksumSource {
 }
 
 impl ModuleChecksum {
-    fn of_kind(name: &str, hex: &str) -> Result<Self, ChecksumTextError> {
+    fn of_kind(name: &str, hex: &str) -> Result<Self, Diagnostic> {
         let is_it = |known: &str| known.eq_ignore_ascii_case(name);
         let Some((kind, _, length)) = KINDS.into_iter().find(|(_, known, _)| is_it(known)) else {
-            return Err(ChecksumTextError::Kind(name.to_owned()));
+            return Err(ExitCode::Local.error(format!(
+                "`{name}` is not a checksum type; expected `md5`, `sha1`, `sha256` or `sha512`"
+            )));
         };
         let is_hex = hex.len() == length && hex.bytes().all(|byte| byte.is_ascii_hexdigit());
         if !is_hex {
-            return Err(ChecksumTextError::Digits(hex.to_owned()));
+            return Err(bad_digits(hex));
         }
         Ok(Self { kind, hex: hex.to_ascii_lowercase() })
     }
 
-    fn of_length(hex: &str) -> Result<Self, ChecksumTextError> {
+    fn of_length(hex: &str) -> Result<Self, Diagnostic> {
         let kind = KINDS.into_iter().find(|(_, _, length)| *length == hex.len());
-        let (_, name, _) = kind.ok_or_else(|| ChecksumTextError::Digits(hex.to_owned()))?;
+        let (_, name, _) = kind.ok_or_else(|| bad_digits(hex))?;
         Self::of_kind(name, hex)
     }
 
@@ -131,6 +124,10 @@ impl fmt::Display for ModuleChecksum {
     }
 }
 
+fn bad_digits(hex: &str) -> Diagnostic {
+    ExitCode::Local.error(format!("`{hex}` is not a checksum: wrong number of hexadecimal digits"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -145,9 +142,12 @@ mod tests {
         assert_eq!(digest(SHA1), expected);
         assert_eq!(digest(&format!("SHA1:{}", SHA1.to_uppercase())), expected);
         assert_eq!(digest("file:http://h/s"), Ok(ChecksumSource::File("http://h/s".to_owned())));
-        assert!(matches!(digest("crc32:00"), Err(ChecksumTextError::Kind(_))));
+        assert!(digest("crc32:00").unwrap_err().to_string().contains("not a checksum type"));
         for text in ["abc", "sha1:abc", "sha256:", ""] {
-            assert!(matches!(digest(text), Err(ChecksumTextError::Digits(_))), "{text}");
+            assert!(
+                digest(text).unwrap_err().to_string().ends_with("hexadecimal digits"),
+                "{text}"
+            );
         }
     }
 

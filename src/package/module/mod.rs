@@ -16,9 +16,9 @@ mod zip;
 
 pub use archive::{ModuleLimits, unpack_module};
 pub use archive_error::ModuleArchiveError;
-pub use checksum::{ChecksumSource, ChecksumTextError, ModuleChecksum};
+pub use checksum::{ChecksumSource, ModuleChecksum};
 pub use files::{ModuleFilesError, are_within, check_placeable, check_size};
 pub use format::{FormatChoice, ModuleFormat};
 pub use hash::{ModuleHashes, digest_of_module, has_links, hash_of_module};
-pub use pack::{ModulePackError, pack_module};
+pub use pack::pack_module;
 pub use target::ModuleTarget;

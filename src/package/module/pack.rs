@@ -13,43 +13,13 @@ use std::fs::File;
 use std::io::{self, Seek, Write};
 use std::path::{Path, PathBuf};
 
-use zip::result::ZipError;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, System, ZIP64_BYTES_THR, ZipWriter};
 
 use crate::address::passes_git;
 use crate::disk::{self, DiskError, SafePath, open_file};
-use crate::failure::{Classification, Classify, ExitCode};
+use crate::failure::{Diagnostic, ExitCode};
 use crate::package::ModuleLimits;
-
-/// Why a directory cannot be packed.
-#[derive(Debug, thiserror::Error)]
-pub enum ModulePackError {
-    #[error(transparent)]
-    Disk(#[from] DiskError),
-    #[error("cannot write the archive of the module")]
-    Write(#[source] io::Error),
-    #[error("the module has no files")]
-    Empty,
-    #[error("the module has a file `{0}`, whose name is not allowed in an archive")]
-    Name(String),
-    #[error("the module has more than {0} files")]
-    TooManyFiles(usize),
-    #[error("the module has more than {0} bytes")]
-    TooLarge(u64),
-}
-
-impl Classify for ModulePackError {
-    fn classify(&self) -> Classification {
-        match self {
-            Self::Disk(source) => source.classify(),
-            Self::Write(source) => ExitCode::Local.hints(disk::hint(source)),
-            Self::Empty | Self::Name(_) | Self::TooManyFiles(_) | Self::TooLarge(_) => {
-                ExitCode::Verification.into()
-            }
-        }
-    }
-}
 
 /// Packs the files below `dir` into `out`. Returns the names of links that were left out because
 /// they point outside. Blocks.
@@ -57,11 +27,11 @@ pub fn pack_module(
     dir: &Path,
     out: impl Write,
     limits: ModuleLimits,
-) -> Result<Vec<String>, ModulePackError> {
+) -> Result<Vec<String>, Diagnostic> {
     let mut search = Search::of(dir, limits)?;
     search.take(dir, "")?;
     if search.files.is_empty() {
-        return Err(ModulePackError::Empty);
+        return Err(ExitCode::Verification.error("the module has no files"));
     }
     let mut out = DeferredErrors { writer: io::BufWriter::new(out), result: Ok(()) };
     let mut archive = ZipWriter::new_stream(&mut out);
@@ -69,7 +39,7 @@ pub fn pack_module(
         add(&mut archive, name, path)?;
     }
     archive.finish().map_err(unwritable)?;
-    out.result.and_then(|()| out.writer.flush()).map_err(ModulePackError::Write)?;
+    out.result.and_then(|()| out.writer.flush()).map_err(unwritable)?;
     Ok(search.left_out)
 }
 
@@ -77,7 +47,7 @@ fn add<W: Write + Seek>(
     archive: &mut ZipWriter<W>,
     name: &str,
     path: &Path,
-) -> Result<(), ModulePackError> {
+) -> Result<(), Diagnostic> {
     let mut file = open_file(path).map_err(DiskError::on("open", path))?;
     let mode = if is_executable(file.get_ref()) { 0o755 } else { 0o644 };
     let size = file.get_ref().metadata().map_err(DiskError::on("read", path))?.len();
@@ -90,12 +60,14 @@ fn add<W: Write + Seek>(
         // Deflate can make a file larger.
         .large_file(size > ZIP64_BYTES_THR / 2);
     archive.start_file(name, options).map_err(unwritable)?;
-    io::copy(&mut file, archive).map_err(ModulePackError::Write)?;
+    io::copy(&mut file, archive).map_err(unwritable)?;
     Ok(())
 }
 
-fn unwritable(error: ZipError) -> ModulePackError {
-    ModulePackError::Write(error.into())
+fn unwritable(error: impl Into<io::Error>) -> Diagnostic {
+    let cause = error.into();
+    let error = ExitCode::Local.error("cannot write the archive of the module");
+    error.caused_by(&cause).with_hints(disk::hint(&cause))
 }
 
 /// Keeps the first write error for later and discards the rest of the output, because a
@@ -133,7 +105,7 @@ struct Search {
 }
 
 impl Search {
-    fn of(dir: &Path, limits: ModuleLimits) -> Result<Self, ModulePackError> {
+    fn of(dir: &Path, limits: ModuleLimits) -> Result<Self, Diagnostic> {
         Ok(Self {
             top: resolved(dir)?,
             limits,
@@ -146,7 +118,7 @@ impl Search {
     }
 
     /// Collects the files below `dir`, which is the top or the link with the name `above`.
-    fn take(&mut self, dir: &Path, above: &str) -> Result<(), ModulePackError> {
+    fn take(&mut self, dir: &Path, above: &str) -> Result<(), Diagnostic> {
         let outer = self.entered.len();
         let mut entries = disk::walk(dir, disk::WalkLimits::default());
         while let Some(entry) = entries.next().transpose()? {
@@ -163,11 +135,12 @@ impl Search {
     }
 
     /// Returns whether `path` leads to a directory that has to be entered.
-    fn take_entry(&mut self, path: &Path, name: &str) -> Result<bool, ModulePackError> {
+    fn take_entry(&mut self, path: &Path, name: &str) -> Result<bool, Diagnostic> {
         let found = path.symlink_metadata().map_err(DiskError::on("read", path))?;
         self.entries += disk::lookups(&found);
         if self.entries > self.limits.entries {
-            return Err(ModulePackError::TooManyFiles(self.limits.entries));
+            let message = format!("the module has more than {} files", self.limits.entries);
+            return Err(ExitCode::Verification.error(message));
         }
         let is_inside = |real: &PathBuf| real.starts_with(&self.top) && !self.is_bookkeeping(real);
         if found.is_symlink() && !path.canonicalize().is_ok_and(|real| is_inside(&real)) {
@@ -188,7 +161,8 @@ impl Search {
         }
         self.bytes = self.bytes.saturating_add(metadata.len());
         if self.bytes > self.limits.bytes {
-            return Err(ModulePackError::TooLarge(self.limits.bytes));
+            let message = format!("the module has more than {} bytes", self.limits.bytes);
+            return Err(ExitCode::Verification.error(message));
         }
         self.files.insert(name.to_owned(), path.to_owned());
         Ok(false)
@@ -205,11 +179,14 @@ fn resolved(dir: &Path) -> Result<PathBuf, DiskError> {
     dir.canonicalize().map_err(DiskError::on("read", dir))
 }
 
-fn archivable(name: &str, path: &Path) -> Result<String, ModulePackError> {
+fn archivable(name: &str, path: &Path) -> Result<String, Diagnostic> {
     let is_plain = path.file_name().and_then(|name| name.to_str()) == Some(name);
     // The zip writer takes only UTF-8, and Windows reads a backslash as a separator.
     if !is_plain || name.contains('\\') || SafePath::from_entry(name.as_bytes()).is_err() {
-        return Err(ModulePackError::Name(name.escape_debug().to_string()));
+        let name = name.escape_debug();
+        let message =
+            format!("the module has a file `{name}`, whose name is not allowed in an archive");
+        return Err(ExitCode::Verification.error(message));
     }
     Ok(name.to_owned())
 }
@@ -276,7 +253,7 @@ mod tests {
     #[test]
     fn failed_write_is_reported() {
         let result = pack_module(module().path(), &mut [0; 10][..], ModuleLimits::default());
-        assert!(matches!(result, Err(ModulePackError::Write(_))));
+        assert!(result.unwrap_err().to_string().contains("cannot write"));
     }
 
     #[test]
@@ -325,7 +302,7 @@ mod tests {
         }
         let limits = ModuleLimits { entries: 1000, ..ModuleLimits::default() };
         let result = pack_module(root.path(), io::sink(), limits);
-        assert!(matches!(result, Err(ModulePackError::TooManyFiles(_))));
+        assert!(result.unwrap_err().to_string().contains("more than"));
     }
 
     #[test]
@@ -336,13 +313,13 @@ mod tests {
             pack_module(root.path(), &out, limits)
         };
         let limits = |bytes, entries| ModuleLimits { bytes, entries };
-        assert!(matches!(pack(limits(10, 10)), Err(ModulePackError::TooLarge(10))));
-        assert!(matches!(pack(limits(1 << 20, 1)), Err(ModulePackError::TooManyFiles(1))));
+        assert!(pack(limits(10, 10)).unwrap_err().to_string().contains("more than 10 bytes"));
+        assert!(pack(limits(1 << 20, 1)).unwrap_err().to_string().contains("more than 1 files"));
         fs::write(root.path().join("a\nb"), "").unwrap();
-        assert!(matches!(pack(ModuleLimits::default()), Err(ModulePackError::Name(_))));
+        assert!(pack(ModuleLimits::default()).unwrap_err().to_string().contains("not allowed"));
         let empty = tempfile::tempdir().unwrap();
         let out = tempfile::tempfile().unwrap();
         let result = pack_module(empty.path(), &out, ModuleLimits::default());
-        assert!(matches!(result, Err(ModulePackError::Empty)));
+        assert!(result.unwrap_err().to_string().contains("no files"));
     }
 }

@@ -12,10 +12,11 @@ use super::challenge::Challenge;
 use super::error::OciError;
 use crate::address::OciRepository;
 use crate::auth::{OciLogin, OciLogins};
-use crate::document::{ArtifactType, JsonError, LARGEST_MANIFEST, OciManifest, json};
+use crate::document::{ArtifactType, LARGEST_MANIFEST, OciManifest, json};
+use crate::failure::ExitCode;
 use crate::hash::Sha256Digest;
 use crate::http::{
-    Answer, Client, Content, GetRequest, Method, PostRequest, RetryPolicy, SpecifiedBy,
+    Answer, Client, Content, GetRequest, Method, PostRequest, RetryPolicy, SpecifiedBy, allow_hint,
     is_same_realm, set_login,
 };
 use crate::secret::{RedactedUrl, Secret};
@@ -114,7 +115,7 @@ impl OciRegistry {
             tags.extend(page.into_iter().filter(|tag| tag.len() <= LONGEST_TAG));
             next = next_page(&answer).filter(|_| tags.len() > before);
         }
-        Err(OciError::TooLarge { repository: repository.clone() })
+        Err(OciError::too_large(repository))
     }
 
     /// The names of all repositories; `None` if the registry does not list them.
@@ -127,11 +128,7 @@ impl OciRegistry {
         while let Some(url) = next.filter(|_| names.len() < MOST_NAMES) {
             let before = names.len();
             let answer = match self.get(repository, url, TAGS_CAP).await {
-                Err(
-                    OciError::Unauthorized { .. }
-                    | OciError::Withheld { .. }
-                    | OciError::Refused { .. },
-                ) => return Ok(None),
+                Err(OciError::Unauthorized(_) | OciError::Refused { .. }) => return Ok(None),
                 answer => answer?,
             };
             if answer.status != 200 {
@@ -153,9 +150,9 @@ impl OciRegistry {
         let reference = format!("sha256:{digest}");
         let found = self.tagged(repository, &reference).await?;
         match found {
-            Some(found) if found.digest != digest => Err(OciError::Mismatch {
-                url: RedactedUrl::of(&url_of(repository, &format!("manifests/{reference}"))),
-            }),
+            Some(found) if found.digest != digest => {
+                Err(OciError::mismatch(&url_of(repository, &format!("manifests/{reference}"))))
+            }
             found => Ok(found),
         }
     }
@@ -367,12 +364,21 @@ impl OciRegistry {
 
     /// The error for a registry that wants another login.
     async fn refusal(&self, repository: &OciRepository) -> OciError {
-        let registry = repository.registry().to_owned();
-        if self.http.withholds_login(&url_of(repository, "")) {
-            return OciError::Withheld { registry };
-        }
-        let has_login = matches!(self.login(repository).await, Ok(Some(_)));
-        OciError::Unauthorized { registry, has_login }
+        let registry = repository.registry();
+        let log_in =
+            || format!("log in with `docker login {registry}` or `podman login {registry}`");
+        let (problem, hint) = if self.http.withholds_login(&url_of(repository, "")) {
+            (
+                "requires a login, which is sent only to registries that you specified",
+                allow_hint(registry),
+            )
+        } else if matches!(self.login(repository).await, Ok(Some(_))) {
+            ("does not accept the login", log_in())
+        } else {
+            ("requires a login", log_in())
+        };
+        let error = ExitCode::Authentication.error(format!("`{registry}` {problem}"));
+        OciError::Unauthorized(error.hint(hint))
     }
 
     /// A token from the server that the registry names; `None` if the server refuses.
@@ -386,8 +392,10 @@ impl OciRegistry {
             return Ok(None);
         };
         let Some(mut url) = Url::parse(&realm).ok().filter(|url| url.scheme() == "https") else {
-            let url = url_of(repository, "");
-            return Err(OciError::UnsafeTokenServer { url: RedactedUrl::of(&url) });
+            let url = RedactedUrl::of(&url_of(repository, ""));
+            let message = format!("the token server of `{url}` does not have an https address");
+            let hint = "logins are only sent over TLS; ask the operator of the registry to change its `realm`";
+            return Err(ExitCode::Authentication.error(message).hint(hint).into());
         };
         let http = self.http.on_behalf_of(url_of(repository, ""));
         let scope = scope.unwrap_or_else(|| format!("repository:{}:pull", repository.name()));
@@ -462,11 +470,11 @@ struct TokenResponse {
 }
 
 fn read<'a, T: Deserialize<'a>>(answer: &'a Answer) -> Result<T, OciError> {
-    json::from_slice(&answer.body).map_err(|source| malformed(answer, source))
-}
-
-fn malformed(answer: &Answer, source: JsonError) -> OciError {
-    OciError::Malformed { url: RedactedUrl::of(&answer.final_url), source }
+    json::from_slice(&answer.body).map_err(|cause| {
+        let url = RedactedUrl::of(&answer.final_url);
+        let message = format!("the registry's answer from `{url}` is not valid");
+        ExitCode::Remote.error(message).caused_by(&cause).into()
+    })
 }
 
 /// The next page of a list: `Link: </v2/…>; rel="next"`. It has to be on the same server.

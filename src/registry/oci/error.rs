@@ -1,12 +1,12 @@
 //! Errors from OCI registries.
 
 use serde::Deserialize;
+use url::Url;
 
 use crate::address::{OciNameError, OciRepository};
-use crate::auth::OciLoginError;
-use crate::document::{JsonError, json};
-use crate::failure::{Classification, Classify, ExitCode};
-use crate::http::{Answer, HttpError, allow_hint};
+use crate::document::json;
+use crate::failure::{Classification, Classify, Diagnostic, ExitCode, hint};
+use crate::http::{Answer, HttpError};
 use crate::secret::RedactedUrl;
 
 /// Why a registry gave no usable answer.
@@ -14,19 +14,9 @@ use crate::secret::RedactedUrl;
 pub enum OciError {
     #[error(transparent)]
     Http(#[from] HttpError),
+    /// The registry requires a login, or does not accept the one that was sent.
     #[error(transparent)]
-    Login(#[from] OciLoginError),
-    #[error(transparent)]
-    Name(#[from] OciNameError),
-    #[error("`{registry}` {}", if *has_login { "does not accept the login" } else { "requires a login" })]
-    Unauthorized {
-        registry: String,
-        /// Whether a login was sent.
-        has_login: bool,
-    },
-    /// Somebody else has named the registry.
-    #[error("`{registry}` requires a login, which is sent only to registries that you specified")]
-    Withheld { registry: String },
+    Unauthorized(Diagnostic),
     /// The registry gives a reason, or at least a status.
     #[error("the registry refuses {what}: {reason}")]
     Refused {
@@ -37,14 +27,8 @@ pub enum OciError {
         code: String,
         status: u16,
     },
-    #[error("the registry's answer from `{url}` is not valid")]
-    Malformed { url: RedactedUrl, source: JsonError },
-    #[error("`{url}` sends other content than the requested one")]
-    Mismatch { url: RedactedUrl },
-    #[error("the manifests of `{repository}` need too much memory")]
-    TooLarge { repository: OciRepository },
-    #[error("the token server of `{url}` does not have an https address")]
-    UnsafeTokenServer { url: RedactedUrl },
+    #[error(transparent)]
+    Other(#[from] Diagnostic),
 }
 
 #[derive(Deserialize)]
@@ -74,12 +58,34 @@ impl OciError {
         };
         Self::Refused { what, reason: short(&reason), code, status }
     }
-}
 
-impl OciError {
+    /// The error for content from `url` that does not have the requested digest.
+    pub(super) fn mismatch(url: &Url) -> Self {
+        let url = RedactedUrl::of(url);
+        let hint = hint!(
+            "the registry's copy is damaged or exchanged: delete its tag, let the registry collect its garbage, and run ",
+            again["mirror"]
+        );
+        let message = format!("`{url}` sends other content than the requested one");
+        ExitCode::Verification.error(message).hint(hint).into()
+    }
+
+    /// The error for a repository whose listing exceeds a limit.
+    pub fn too_large(repository: &OciRepository) -> Self {
+        ExitCode::Remote
+            .error(format!("the manifests of `{repository}` need too much memory"))
+            .into()
+    }
+
     /// Whether the registry does not have what it was asked for.
     pub fn is_absence(&self) -> bool {
         matches!(self, Self::Http(HttpError::UnexpectedStatus { status: 404, .. }))
+    }
+}
+
+impl From<OciNameError> for OciError {
+    fn from(error: OciNameError) -> Self {
+        Self::Other(error.into())
     }
 }
 
@@ -91,11 +97,7 @@ impl Classify for OciError {
     fn classify(&self) -> Classification {
         match self {
             Self::Http(error) => error.classify(),
-            Self::Login(error) => error.classify(),
-            Self::Name(error) => error.classify(),
-            Self::Unauthorized { registry, .. } => ExitCode::Authentication
-                .hint(format!("log in with `docker login {registry}` or `podman login {registry}`")),
-            Self::Withheld { registry } => ExitCode::Authentication.hint(allow_hint(registry)),
+            Self::Unauthorized(error) | Self::Other(error) => error.classify(),
             Self::Refused { status: 401 | 403, .. } => ExitCode::Authentication
                 .hint("the login needs permission to read the repository, and to write and delete for a mirror"),
             Self::Refused { code, .. } if code == "NAME_UNKNOWN" => {
@@ -104,13 +106,7 @@ impl Classify for OciError {
             Self::Refused { what: "to delete a manifest", .. } => ExitCode::Remote
                 .hint("allow deletions in the settings of the registry; Docker's needs `REGISTRY_STORAGE_DELETE_ENABLED=true`"),
             Self::Refused { status: 404, .. } => ExitCode::NotFound.into(),
-            Self::Refused { .. } | Self::Malformed { .. } | Self::TooLarge { .. } => {
-                ExitCode::Remote.into()
-            }
-            Self::Mismatch { .. } => ExitCode::Verification
-                .hint("the registry's copy is damaged or exchanged: delete its tag, let the registry collect its garbage, and run `provender mirror` again"),
-            Self::UnsafeTokenServer { .. } => ExitCode::Authentication
-                .hint("logins are only sent over TLS; ask the operator of the registry to change its `realm`"),
+            Self::Refused { .. } => ExitCode::Remote.into(),
         }
     }
 }

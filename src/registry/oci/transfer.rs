@@ -38,7 +38,7 @@ impl OciRegistry {
             return Err(OciError::of_answer("to send a file", &answer));
         }
         if Sha256Digest::of(&answer.body) != digest {
-            return Err(OciError::Mismatch { url: RedactedUrl::of(&answer.final_url) });
+            return Err(OciError::mismatch(&answer.final_url));
         }
         Ok(answer.body)
     }
@@ -59,7 +59,7 @@ impl OciRegistry {
         if done.digest == digest {
             return Ok(());
         }
-        Err(OciError::Mismatch { url: RedactedUrl::of(&done.final_url) })
+        Err(OciError::mismatch(&done.final_url))
     }
 
     async fn download(

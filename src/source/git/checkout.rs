@@ -211,9 +211,9 @@ impl<'c> Tree<'c> {
         while let Some(part) = parts.next() {
             self.rest.extend_from_slice(part);
             if self.rest.len() > 2 * LONGEST_PATH {
-                return Err(ModuleFetchError::BadGitSource {
-                    what: "it has a file whose path is too long",
-                });
+                return Err(ModuleFetchError::bad_git_source(
+                    "it has a file whose path is too long",
+                ));
             }
             if parts.peek().is_some() {
                 let entry = std::mem::take(&mut self.rest);
@@ -228,9 +228,9 @@ impl<'c> Tree<'c> {
         let entry = &*String::from_utf8_lossy(bytes);
         let (head, path) = entry.split_once('\t').unwrap_or((entry, ""));
         if path.split('/').count() > ModuleLimits::DEPTH {
-            return Err(ModuleFetchError::BadGitSource {
-                what: "it has a file with too many parent directories",
-            });
+            return Err(ModuleFetchError::bad_git_source(
+                "it has a file with too many parent directories",
+            ));
         }
         self.has_names |= path == ".gitmodules" && head.starts_with("100");
         let mut words = head.split_whitespace().skip(1);
@@ -261,7 +261,10 @@ impl Count {
 }
 
 fn too_large(limits: ModuleLimits) -> ModuleFetchError {
-    ModuleFetchError::TooLarge { entries: limits.entries, bytes: limits.bytes }
+    let ModuleLimits { entries, bytes } = limits;
+    let message =
+        format!("the repository exceeds {entries} files and directories or {bytes} bytes");
+    ExitCode::Verification.error(message).into()
 }
 
 #[cfg(test)]
@@ -348,7 +351,9 @@ mod tests {
             let mut checkout = Checkout::new(source, &RootedPath::new(root.path()), limits);
             let part = checkout.next_part().unwrap();
             let filled = checkout.fill(part, repository, &commit).await;
-            let is_too_large = matches!(filled, Err(ModuleFetchError::TooLarge { .. }));
+            let is_too_large = filled
+                .as_ref()
+                .is_err_and(|it| it.to_string().starts_with("the repository exceeds"));
             assert_eq!(is_too_large, is_refused, "{attributes}: {filled:?}");
         }
     }

@@ -514,7 +514,7 @@ impl Workspace {
         };
         command.stdin(stdin);
         command.stdout(Stdio::piped()).stderr(Stdio::piped());
-        let no_git = |source| ModuleFetchError::NoGit { source };
+        let no_git = |source| ModuleFetchError::no_git(&source);
         let _connection = match reach {
             Reach::Local => None,
             Reach::Remote => {
@@ -563,7 +563,11 @@ impl Workspace {
         loop {
             let now = self.size().await;
             if now > self.largest {
-                return ModuleFetchError::LargeHistory { limit: self.largest };
+                let gibibytes = self.largest >> 30;
+                return ExitCode::Verification
+                    .error(format!("the repository exceeds {gibibytes} GiB including its history"))
+                    .hint("add `depth=1` to the module source to fetch only the newest commit")
+                    .into();
             }
             if now != size {
                 size = now;
@@ -643,7 +647,7 @@ async fn read(
     let mut buffer = vec![0; 32 << 10];
     loop {
         let count = stream.read(&mut buffer).await;
-        let count = count.map_err(|source| ModuleFetchError::NoGit { source })?;
+        let count = count.map_err(|source| ModuleFetchError::no_git(&source))?;
         if count == 0 {
             return Ok(());
         }
@@ -683,7 +687,7 @@ mod tests {
         for (sent, is_too_much) in [("abc", false), ("abcd", true)] {
             fs::write(packs.join("tmp_pack_1").unchecked(), sent).unwrap();
             let error = workspace.limit_exceeded(&Heard::now(), "clone").await;
-            let is_large = matches!(error, ModuleFetchError::LargeHistory { limit: 3 });
+            let is_large = error.to_string().ends_with("including its history");
             assert_eq!(is_large, is_too_much, "{error}");
         }
     }

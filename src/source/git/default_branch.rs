@@ -17,7 +17,7 @@ use unicode_normalization::UnicodeNormalization as _;
 use super::names::refused;
 use super::refs::Refs;
 use super::repository::Repository;
-use crate::failure::ExitCode;
+use crate::failure::{ExitCode, hint};
 use crate::source::ModuleFetchError;
 
 const ATTRIBUTES: &str = ":(glob,icase)**/.gitattributes";
@@ -40,8 +40,11 @@ impl Repository {
         if heads.is_empty() {
             return Ok(());
         }
-        let hint =
-            "run `provender verify --mirror` on the disk, and bring a new one if it is damaged";
+        let hint = hint!(
+            "run ",
+            ["verify", "--mirror"],
+            " on the disk, and bring a new one if it is damaged"
+        );
         let damaged = |error: ModuleFetchError| ExitCode::Verification.error(error.to_string());
         self.check(true).await.map_err(|error| damaged(error).hint(hint))?;
         let empty = self.output(&["mktree"]).await?;

@@ -71,7 +71,7 @@ pub struct RepositoryUpdate {
     pub change: RepositoryChange,
     /// Tags that moved at the origin.
     pub moved_tags: Vec<String>,
-    /// Other names that differ at the origin, see [`ModuleFetchError::ConflictingName`].
+    /// Other names that differ at the origin, see [`ModuleFetchError::conflicting_name`].
     pub conflicts: Vec<String>,
     refs: Refs,
     /// The commits that the origin has offered, if the mirror may have refused their names.
@@ -112,8 +112,7 @@ impl GitProgram {
         to: &ServedRepository,
     ) -> Result<Option<CommitId>, ModuleFetchError> {
         let refs = from.refs().await?;
-        let refs =
-            refs.ok_or(ModuleFetchError::BadGitSource { what: "it has no list of names" })?;
+        let refs = refs.ok_or(ModuleFetchError::bad_git_source("it has no list of names"))?;
         let repository = from.open(self, &refs).await?;
         repository.refuse_branches_without_commit(&refs).await?;
         to.write(&repository, &refs, None, &BTreeSet::new()).await?;
@@ -232,7 +231,7 @@ impl GitProgram {
         let refs = repository.refs().await?;
         let moved = before.map(|before| before.moved_tags(&refs));
         if let Some(tag) = moved.into_iter().flatten().next() {
-            return Err(ModuleFetchError::MovedTag { tag });
+            return Err(ModuleFetchError::moved_tag(&tag));
         }
         Ok(RepositoryUpdate {
             repository,
@@ -307,11 +306,11 @@ impl Present {
         let moved_tags = self.refs.moved_tags(&origin);
         let is_wanted = |tag: &&String| source.may_name(tag);
         if let Some(tag) = moved_tags.iter().find(is_wanted) {
-            return Err(ModuleFetchError::MovedTag { tag: tag.clone() });
+            return Err(ModuleFetchError::moved_tag(tag));
         }
         let mut conflicting = repository.conflicting_tags(&self.refs, &origin).await?;
         if let Some(tag) = conflicting.iter().find(is_wanted) {
-            return Err(ModuleFetchError::ConflictingName { name: tag.clone() });
+            return Err(ModuleFetchError::conflicting_name(tag));
         }
         let refused = moved_tags.iter().chain(&conflicting).cloned().collect();
         let missing = self.refs.missing(&origin, &refused);
@@ -340,7 +339,7 @@ impl Present {
                 && (planted.iter().any(|name| source.may_name(name))
                     || at_origin.ok_or_else(|| no_such_ref(source))? != commit)
             {
-                return Err(ModuleFetchError::ConflictingName { name: name.clone() });
+                return Err(ModuleFetchError::conflicting_name(name));
             }
             conflicting.append(&mut planted);
             if origin.head.is_none() {
@@ -388,7 +387,7 @@ impl RepositoryUpdate {
             let lost = self.repository.workspace.git(Reach::Local, &arguments, Input::Nothing);
             if !lost.await.is_ok_and(|lost| lost.is_empty()) {
                 if self.state == MirrorState::Lost {
-                    return Err(ModuleFetchError::MovedTag { tag: branch });
+                    return Err(ModuleFetchError::moved_tag(&branch));
                 }
                 self.refs.keep(&branch, &known);
                 refused.push(branch);

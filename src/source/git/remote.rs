@@ -100,7 +100,7 @@ impl Attempts<'_> {
 
     async fn follow_redirect(&mut self, error: ModuleFetchError) -> Result<(), ModuleFetchError> {
         if self.redirects == MAX_REDIRECTS {
-            return Err(ModuleFetchError::TooManyHops { limit: MAX_REDIRECTS });
+            return Err(ModuleFetchError::too_many_hops(MAX_REDIRECTS));
         }
         let target = self.git.redirect_target(&self.remote).await?.ok_or(error)?;
         self.remote = self.git.remote(&self.remote.source.redirected_to(&target)?).await?;
@@ -136,10 +136,10 @@ impl GitProgram {
         if source.is_on_disk() {
             return match source.by {
                 SpecifiedBy::User => Ok(as_user),
-                SpecifiedBy::Others => Err(ModuleFetchError::DiskOfOthers),
+                SpecifiedBy::Others => Err(ModuleFetchError::local_path_in_download()),
             };
         }
-        let url = source.asked_url().ok_or(ModuleFetchError::BadUrl)?;
+        let url = source.asked_url().ok_or_else(ModuleFetchError::bad_url)?;
         if !http.rules().allows_git_credentials(source.by, &url) {
             return self.anonymous(http, source, url).await;
         }
@@ -251,14 +251,15 @@ impl GitProgram {
         next.set_path(&path);
         next.set_query(None);
         if next.scheme() != "https" && next.scheme() != url.scheme() {
-            return Err(ModuleFetchError::RefusedRedirection {
-                to: RedactedUrl::of(&next).to_string(),
-                reason: if is_web(&next) {
-                    "it leads from https to an unencrypted connection"
-                } else {
-                    "it is not a web address"
-                },
-            });
+            let reason = if is_web(&next) {
+                "it leads from https to an unencrypted connection"
+            } else {
+                "it is not a web address"
+            };
+            return Err(ModuleFetchError::refused_redirect(
+                &RedactedUrl::of(&next).to_string(),
+                reason,
+            ));
         }
         Ok(Some(next))
     }

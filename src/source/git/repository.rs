@@ -43,7 +43,7 @@ impl GitProgram {
             checkout.fill(part, repository, &commit).await?;
             whole.get_or_insert(commit);
         }
-        whole.ok_or(ModuleFetchError::BadUrl)
+        whole.ok_or_else(ModuleFetchError::bad_url)
     }
 
     /// Clones the repository of a part and finds its commit.
@@ -118,7 +118,7 @@ fn not_a_branch_or_tag(source: &GitSource) -> ModuleFetchError {
 /// Text in which git compares names by their bytes. Replacing invalid ones would confuse these names.
 pub(super) fn exact(text: &[u8]) -> Result<&str, ModuleFetchError> {
     let what = "the name of its default branch or of a submodule is not UTF-8";
-    str::from_utf8(text).map_err(|_| ModuleFetchError::BadGitSource { what })
+    str::from_utf8(text).map_err(|_| ModuleFetchError::bad_git_source(what))
 }
 
 fn false_index() -> ModuleFetchError {
@@ -128,7 +128,7 @@ fn false_index() -> ModuleFetchError {
 
 pub(super) fn no_such_ref(source: &GitSource) -> ModuleFetchError {
     let reference = source.reference.as_deref().unwrap_or("HEAD");
-    ModuleFetchError::NoSuchRef { reference: reference.to_owned() }
+    ModuleFetchError::no_such_ref(reference)
 }
 
 /// The branches and tags of the origin that match `names`.

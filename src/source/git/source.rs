@@ -55,10 +55,6 @@ pub struct GitLogin {
     pub(super) password: Option<Secret>,
 }
 
-fn refused(what: &'static str) -> ModuleFetchError {
-    ModuleFetchError::BadGitSource { what }
-}
-
 impl GitSource {
     pub fn of(module: &NamedModule) -> Result<Self, ModuleFetchError> {
         Ok(Self { by: module.by, ..Self::parse(module.module.url())? })
@@ -69,36 +65,43 @@ impl GitSource {
         let (address, query) = url.split_once('?').unwrap_or((url, ""));
         // The tools leave a fragment in the URL for git, which then finds no repository.
         if query.contains('#') {
-            return Err(refused("its query is followed by a fragment; write `#` as `%23`"));
+            return Err(ModuleFetchError::bad_git_source(
+                "its query is followed by a fragment; write `#` as `%23`",
+            ));
         }
         let (address, login) = without_login(address)?;
-        let mut pairs = query_pairs(query).ok_or_else(|| refused("its query cannot be parsed"))?;
+        let mut pairs = query_pairs(query)
+            .ok_or_else(|| ModuleFetchError::bad_git_source("its query cannot be parsed"))?;
         let mut take = |key: &str| {
             let found = pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.clone());
             pairs.retain(|(name, _)| name != key);
             found.filter(|value| !value.is_empty())
         };
         if take("checksum").is_some() {
-            return Err(ModuleFetchError::ChecksumOfDirectory);
+            return Err(ModuleFetchError::checksum_of_directory());
         }
         if take("archive").is_some_and(|value| !matches!(value.as_str(), "false" | "0")) {
-            return Err(refused("a repository is not an archive"));
+            return Err(ModuleFetchError::bad_git_source("a repository is not an archive"));
         }
         let reference = take("ref");
         if reference.as_ref().is_some_and(|it| it.starts_with('-')) {
-            return Err(refused("its ref starts with `-`"));
+            return Err(ModuleFetchError::bad_git_source("its ref starts with `-`"));
         }
         if reference.as_ref().is_some_and(|it| it.contains(":/") || it.contains("^{/")) {
-            return Err(refused("its ref is a search for a commit message"));
+            return Err(ModuleFetchError::bad_git_source(
+                "its ref is a search for a commit message",
+            ));
         }
         // Git would take a branch that is named like the id.
         let start = reference.as_deref().and_then(|it| it.split_once(['~', '^', '@', ':']));
         if start.is_some_and(|(start, _)| pinned_commit(start).is_some()) {
-            return Err(refused("its ref is a commit id with a suffix; use the id alone"));
+            return Err(ModuleFetchError::bad_git_source(
+                "its ref is a commit id with a suffix; use the id alone",
+            ));
         }
         let has_control = |it: &String| it.contains(char::is_control);
         if reference.as_ref().is_some_and(has_control) {
-            return Err(refused("its ref contains control characters"));
+            return Err(ModuleFetchError::bad_git_source("its ref contains control characters"));
         }
         // `terraform` and `tofu` also ignore a depth that is not a number.
         let depth = take("depth").and_then(|depth| depth.parse().ok());
@@ -107,7 +110,7 @@ impl GitSource {
         refuse_brackets(&rest)?;
         // Git would read the query as a part of the host.
         if !rest.is_empty() && address.matches('/').count() < 3 {
-            return Err(refused("its URL has a query but no path"));
+            return Err(ModuleFetchError::bad_git_source("its URL has a query but no path"));
         }
         Ok(Self {
             url: if rest.is_empty() { address } else { format!("{address}?{rest}") },
@@ -197,7 +200,7 @@ impl GitSource {
 
     /// The source of a submodule at `commit`. Its `url` may be relative to this source.
     pub(super) fn submodule(&self, url: &str, commit: &CommitId) -> Result<Self, ModuleFetchError> {
-        let bad = || refused("the URL of a submodule is not valid");
+        let bad = || ModuleFetchError::bad_git_source("the URL of a submodule is not valid");
         if url.contains('?') {
             return Err(bad());
         }
@@ -219,7 +222,7 @@ impl GitSource {
             Self { asked_at: Some(url.to_owned()), ..Self::parse(&full)? }
         };
         if submodule.is_on_disk() && !self.is_on_disk() {
-            return Err(refused("a submodule refers to the local disk"));
+            return Err(ModuleFetchError::bad_git_source("a submodule refers to the local disk"));
         }
         submodule.reference = Some(commit.to_string());
         submodule.by = self.specifier_of(&submodule);
@@ -261,9 +264,9 @@ fn without_login(address: &str) -> Result<(String, Option<GitLogin>), ModuleFetc
         .split_once("://")
         .map(|(scheme, rest)| (scheme.to_ascii_lowercase(), rest))
         .filter(|(scheme, _)| SCHEMES.contains(&scheme.as_str()))
-        .ok_or_else(|| refused("URLs of this kind are not supported"))?;
+        .ok_or_else(|| ModuleFetchError::bad_git_source("URLs of this kind are not supported"))?;
     if address.contains(char::is_control) {
-        return Err(refused("its URL contains control characters"));
+        return Err(ModuleFetchError::bad_git_source("its URL contains control characters"));
     }
     let (is_on_disk, is_web) = (scheme == "file", scheme.starts_with("http"));
     // Git and URL parsers skip more slashes before a web server, and its login.
@@ -271,11 +274,13 @@ fn without_login(address: &str) -> Result<(String, Option<GitLogin>), ModuleFetc
     let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
     // Promise 6: the path decides which organisation a repository belongs to.
     if !is_on_disk && decoded(path)?.split(['/', '\\']).any(|part| part.starts_with("..")) {
-        return Err(refused("its path contains `..`; write the path without it"));
+        return Err(ModuleFetchError::bad_git_source(
+            "its path contains `..`; write the path without it",
+        ));
     }
     refuse_brackets(path)?;
     if !(is_on_disk || is_web || is_plain(&decoded(authority)?)) {
-        return Err(refused(
+        return Err(ModuleFetchError::bad_git_source(
             "its user or host contains characters that ssh could interpret as commands",
         ));
     }
@@ -287,7 +292,7 @@ fn without_login(address: &str) -> Result<(String, Option<GitLogin>), ModuleFetc
     let text = Secret::new(user.replace('@', "%40"));
     if user.contains(['#', '\\']) {
         // For a URL parser, the host ends there.
-        return Err(refused(
+        return Err(ModuleFetchError::bad_git_source(
             "its host is unclear; write `#` in a login as `%23`, and `\\` as `%5C`",
         ));
     }
@@ -297,13 +302,15 @@ fn without_login(address: &str) -> Result<(String, Option<GitLogin>), ModuleFetc
     };
     if password.is_some() && path.contains('@') {
         // What seems to be the host may be a part of the password, and git would print it.
-        return Err(refused(
+        return Err(ModuleFetchError::bad_git_source(
             "it is unclear where its password ends; write `/` in a password as `%2F`, and `@` in a path as `%40`",
         ));
     }
     if is_on_disk || scheme == "git" {
         // Git would take it for a part of the host, and print it.
-        return Err(refused("its URL has a login, which `git://` and `file://` do not support"));
+        return Err(ModuleFetchError::bad_git_source(
+            "its URL has a login, which `git://` and `file://` do not support",
+        ));
     }
     if !is_web {
         // ssh takes the user from the URL, but never a password.
@@ -323,7 +330,9 @@ fn without_login(address: &str) -> Result<(String, Option<GitLogin>), ModuleFetc
 /// lead any URL to ssh.
 fn refuse_brackets(part: &str) -> Result<(), ModuleFetchError> {
     if decoded(part)?.contains("@[") {
-        return Err(refused("its path contains `@[`, which git would read as the start of a host"));
+        return Err(ModuleFetchError::bad_git_source(
+            "its path contains `@[`, which git would read as the start of a host",
+        ));
     }
     Ok(())
 }
@@ -354,19 +363,22 @@ fn check_host(url: &str) -> Result<(), ModuleFetchError> {
         return Ok(());
     }
     let url = Url::parse(url).map_err(|_| {
-        refused("its URL cannot be parsed; in a password, write `/` as `%2F`, `?` as `%3F` and `#` as `%23`")
+        ModuleFetchError::bad_git_source("its URL cannot be parsed; in a password, write `/` as `%2F`, `?` as `%3F` and `#` as `%23`")
     })?;
     // In the setting that fixes the address of a host, these start a command or match all hosts.
     if url.host_str().is_some_and(|host| host.starts_with(['-', '+', '*'])) {
-        return Err(refused("its host starts with `-`, `+` or `*`"));
+        return Err(ModuleFetchError::bad_git_source("its host starts with `-`, `+` or `*`"));
     }
     Ok(())
 }
 
 fn decoded(text: &str) -> Result<String, ModuleFetchError> {
     let text = unescape(text).and_then(|bytes| String::from_utf8(bytes).ok());
-    text.filter(|text| !text.contains(char::is_control))
-        .ok_or_else(|| refused("its URL has an invalid escape sequence or a control character"))
+    text.filter(|text| !text.contains(char::is_control)).ok_or_else(|| {
+        ModuleFetchError::bad_git_source(
+            "its URL has an invalid escape sequence or a control character",
+        )
+    })
 }
 
 fn key_of(text: &str) -> Result<Secret, ModuleFetchError> {
@@ -375,7 +387,8 @@ fn key_of(text: &str) -> Result<Secret, ModuleFetchError> {
     let engine = base64::engine::general_purpose::STANDARD;
     let bytes = engine.decode(text.replace(' ', "+")).ok();
     let key = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
-    key.map(Secret::new).ok_or_else(|| refused("its `sshkey` is not base64"))
+    key.map(Secret::new)
+        .ok_or_else(|| ModuleFetchError::bad_git_source("its `sshkey` is not base64"))
 }
 
 #[cfg(test)]
@@ -389,7 +402,7 @@ mod tests {
     }
 
     fn is_refused(url: &str) -> bool {
-        matches!(parsed(url), Err(ModuleFetchError::BadGitSource { .. }))
+        parsed(url).is_err_and(|error| error.to_string().starts_with("refused the git source"))
     }
 
     #[test]

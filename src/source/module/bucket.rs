@@ -54,7 +54,7 @@ impl ModuleBucket {
         environment: &Environment,
     ) -> Result<Self, ModuleFetchError> {
         let source = &module.module;
-        let url = Url::parse(source.url()).map_err(|_| ModuleFetchError::BadUrl)?;
+        let url = Url::parse(source.url()).map_err(|_| ModuleFetchError::bad_url())?;
         let address = ObjectAddress::parse(&source.getter(), &url)?;
         // Everybody's buckets are on the hosts of Amazon and Google, so that naming these allows nothing.
         let server = address.bucket_url();

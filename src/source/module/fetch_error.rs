@@ -1,58 +1,23 @@
 //! Errors from fetching module packages.
 
 use std::io;
-use std::path::PathBuf;
+use std::path::Path;
 
 use url::Url;
 
 use crate::address::{Organisation, OutsidePackage};
-use crate::disk::{DetachError, DiskError};
+use crate::disk::DiskError;
 use crate::failure::{Classification, Classify, Diagnostic, ExitCode};
 use crate::http::{HttpError, allow_hint, place_of};
-use crate::package::{ChecksumTextError, ModuleArchiveError};
+use crate::package::ModuleArchiveError;
 use crate::registry::OciError;
 use crate::secret::RedactedUrl;
 
 /// Why a module package cannot be fetched.
 #[derive(Debug, thiserror::Error)]
 pub enum ModuleFetchError {
-    #[error(transparent)]
-    Plain(#[from] Diagnostic),
     #[error("the package must be downloaded, but `--offline` forbids that")]
     Offline,
-    #[error("its URL is not valid")]
-    BadUrl,
-    #[error("cannot download the package")]
-    Http {
-        #[source]
-        source: Box<HttpError>,
-    },
-    #[error("the server answered {status} (`{url}`)")]
-    Status {
-        /// After redirects.
-        url: RedactedUrl,
-        status: u16,
-    },
-    /// A redirect to an address that servers must not use.
-    #[error("refused the server's redirect to `{to}`: {reason}")]
-    RefusedRedirection { to: String, reason: &'static str },
-    #[error("the servers redirect more than {limit} times")]
-    TooManyHops { limit: usize },
-    #[error("the source is a single compressed file, but a module is a directory")]
-    SingleFile,
-    #[error("`checksum` is only supported for archives")]
-    ChecksumOfDirectory,
-    #[error(transparent)]
-    ChecksumText(#[from] ChecksumTextError),
-    #[error("cannot unpack the package")]
-    Archive(#[from] ModuleArchiveError),
-    #[error("there is nothing to install at `{}`", path.display())]
-    NoLocal { path: PathBuf },
-    #[error("cannot run `git`")]
-    NoGit { source: io::Error },
-    /// A source that must not be passed to git.
-    #[error("refused the git source: {what}")]
-    BadGitSource { what: &'static str },
     #[error("`git {step}` failed: {words}")]
     Git {
         /// The subcommand.
@@ -60,102 +25,145 @@ pub enum ModuleFetchError {
         /// The output on stderr.
         words: String,
     },
-    #[error("a downloaded module refers to the local disk")]
-    DiskOfOthers,
-    #[error("the repository exceeds {} GiB including its history", limit >> 30)]
-    LargeHistory {
-        /// In bytes.
-        limit: u64,
-    },
-    #[error("the repository has no branch, tag or commit `{reference}`")]
-    NoSuchRef { reference: String },
-    #[error("the repository exceeds {entries} files and directories or {bytes} bytes")]
-    TooLarge { entries: usize, bytes: u64 },
-    #[error("the tag `{tag}` has moved since it was mirrored")]
-    MovedTag { tag: String },
-    /// The name means another commit in the mirror than at its origin, or git cannot have it beside others.
-    #[error("`{name}` conflicts with a branch, tag or commit in the mirror")]
-    ConflictingName { name: String },
-    #[error("the package has no directory `{subdir}`")]
-    NoSubdir { subdir: String },
-    #[error("the package has {count} directories that match `{subdir}`")]
-    SeveralSubdirs {
-        /// The pattern.
-        subdir: String,
-        count: usize,
-    },
+    /// The package does not have exactly one directory that matches the subdirectory of the source.
     #[error(transparent)]
-    SubdirOutside(#[from] OutsidePackage),
-    /// The directory depends on files elsewhere in the package.
-    #[error("cannot extract its directory from the package")]
-    Detach(#[from] DetachError),
+    Subdir(Diagnostic),
     #[error(transparent)]
     Disk(#[from] DiskError),
     #[error(transparent)]
-    Oci(#[from] OciError),
-}
-
-impl ModuleFetchError {
-    /// Whether the package lacks a directory that was asked for.
-    pub fn is_about_subdir(&self) -> bool {
-        matches!(self, Self::NoSubdir { .. } | Self::SeveralSubdirs { .. } | Self::SubdirOutside(_))
-    }
-
-    /// Wraps a failed request. Status 404 and 410 only mean that the package does not exist.
-    pub(in crate::source) fn http(source: HttpError) -> Self {
-        if let HttpError::UnexpectedStatus { url, status: status @ (404 | 410), .. } = source {
-            return Self::Status { url, status };
-        }
-        Self::Http { source: Box::new(source) }
-    }
+    Other(#[from] Diagnostic),
 }
 
 impl Classify for ModuleFetchError {
     fn classify(&self) -> Classification {
         match self {
-            Self::Plain(error) => error.classify(),
-            Self::Http { source } => source.classify(),
-            Self::Archive(source) => source.classify(),
-            Self::Oci(source) => source.classify(),
-            Self::Disk(source) | Self::Detach(DetachError::Disk(source)) => source.classify(),
+            Self::Offline => ExitCode::NotFound.hint(
+                "run the command once without `--offline`; later runs reuse what it installs",
+            ),
             Self::Git { words, .. } => GitTrouble::of(words).classify(),
-            Self::NoSuchRef { reference } if reference.len() < 40 && reference.bytes().all(|it| it.is_ascii_hexdigit()) => {
-                ExitCode::NotFound.hint("a short commit id can be ambiguous; use the full one")
-            }
-            Self::NoSuchRef { .. } => GitTrouble::NoRef.classify(),
-            Self::Status { status: 401 | 403, .. } => ExitCode::Authentication.into(),
-            Self::Status { status: 404 | 410, .. } => ExitCode::NotFound.hint(
+            Self::Disk(error) => error.classify(),
+            Self::Subdir(error) | Self::Other(error) => error.classify(),
+        }
+    }
+}
+
+impl From<OutsidePackage> for ModuleFetchError {
+    fn from(error: OutsidePackage) -> Self {
+        Self::Subdir(Diagnostic::from_error(ExitCode::Verification, &error))
+    }
+}
+
+impl From<ModuleArchiveError> for ModuleFetchError {
+    fn from(error: ModuleArchiveError) -> Self {
+        Diagnostic::from(error).context("cannot unpack the package").into()
+    }
+}
+
+impl From<OciError> for ModuleFetchError {
+    fn from(error: OciError) -> Self {
+        Self::Other(error.into())
+    }
+}
+
+impl ModuleFetchError {
+    /// Whether the package lacks a directory that was asked for.
+    pub fn is_about_subdir(&self) -> bool {
+        matches!(self, Self::Subdir(_))
+    }
+
+    /// The error for a source whose URL cannot be parsed.
+    pub fn bad_url() -> Self {
+        ExitCode::Local.error("its URL is not valid").into()
+    }
+
+    /// The error for a chain of more than `limit` redirects.
+    pub fn too_many_hops(limit: usize) -> Self {
+        ExitCode::Remote.error(format!("the servers redirect more than {limit} times")).into()
+    }
+
+    /// The error for a compressed file that is not an archive.
+    pub fn single_file() -> Self {
+        let message = "the source is a single compressed file, but a module is a directory";
+        ExitCode::Local.error(message).into()
+    }
+
+    /// The error for a source on the disk that is missing, or neither a directory nor an archive.
+    pub fn no_local(path: &Path) -> Self {
+        ExitCode::NotFound
+            .error(format!("there is nothing to install at `{}`", path.display()))
+            .into()
+    }
+
+    /// The error for a source on the disk that a downloaded module names (promise 5).
+    pub fn local_path_in_download() -> Self {
+        ExitCode::Verification.error("a downloaded module refers to the local disk").into()
+    }
+
+    /// The error for a tag that has another commit in the mirror.
+    pub fn moved_tag(tag: &str) -> Self {
+        ExitCode::Verification
+            .error(format!("the tag `{tag}` has moved since it was mirrored"))
+            .hint("ask the publisher why; to accept the moved tag, first delete the repository from the mirror")
+            .into()
+    }
+
+    /// The name means another commit in the mirror than at its origin, or git cannot have it beside others.
+    pub(in crate::source) fn conflicting_name(name: &str) -> Self {
+        ExitCode::Verification
+            .error(format!("`{name}` conflicts with a branch, tag or commit in the mirror"))
+            .hint("after finding the cause, delete the repository from the mirror and mirror it again")
+            .into()
+    }
+
+    pub(in crate::source) fn checksum_of_directory() -> Self {
+        ExitCode::Local.error("`checksum` is only supported for archives").into()
+    }
+
+    /// Wraps a failed request. Status 404 and 410 only mean that the package does not exist.
+    pub(in crate::source) fn http(source: HttpError) -> Self {
+        if let HttpError::UnexpectedStatus { url, status: status @ (404 | 410), .. } = source {
+            return Self::status(&url, status);
+        }
+        Diagnostic::from(source).context("cannot download the package").into()
+    }
+
+    /// The error for an unexpected status from `url`, the URL after redirects.
+    pub(in crate::source) fn status(url: &RedactedUrl, status: u16) -> Self {
+        let message = format!("the server answered {status} (`{url}`)");
+        Self::Other(match status {
+            401 | 403 => ExitCode::Authentication.error(message),
+            404 | 410 => ExitCode::NotFound.error(message).hint(
                 "check the module source; a server may hide packages from requests without credentials",
             ),
-            Self::Offline => ExitCode::NotFound
-                .hint("run the command once without `--offline`; later runs reuse what it installs"),
-            Self::NoLocal { .. } | Self::NoSubdir { .. } | Self::SeveralSubdirs { .. } => {
-                ExitCode::NotFound.into()
-            }
-            Self::MovedTag { .. } => ExitCode::Verification.hint(
-                "ask the publisher why; to accept the moved tag, first delete the repository from the mirror",
-            ),
-            Self::ConflictingName { .. } => ExitCode::Verification.hint(
-                "after finding the cause, delete the repository from the mirror and mirror it again",
-            ),
-            Self::LargeHistory { .. } => ExitCode::Verification
-                .hint("add `depth=1` to the module source to fetch only the newest commit"),
-            Self::Detach(_)
-            | Self::SubdirOutside(_)
-            | Self::DiskOfOthers
-            | Self::TooLarge { .. }
-            | Self::RefusedRedirection { .. } => ExitCode::Verification.into(),
-            Self::Status { .. } | Self::TooManyHops { .. } => ExitCode::Remote.into(),
-            Self::NoGit { source } => ExitCode::Local.hints(
-                (source.kind() == io::ErrorKind::NotFound)
-                    .then_some("install `git`, which is needed for modules from repositories"),
-            ),
-            Self::BadUrl
-            | Self::SingleFile
-            | Self::ChecksumOfDirectory
-            | Self::ChecksumText(_)
-            | Self::BadGitSource { .. } => ExitCode::Local.into(),
+            _ => ExitCode::Remote.error(message),
+        })
+    }
+
+    /// The error for a redirect to an address that servers must not use.
+    pub(in crate::source) fn refused_redirect(to: &str, reason: &str) -> Self {
+        ExitCode::Verification
+            .error(format!("refused the server's redirect to `{to}`: {reason}"))
+            .into()
+    }
+
+    pub(in crate::source) fn no_git(cause: &io::Error) -> Self {
+        let hint = (cause.kind() == io::ErrorKind::NotFound)
+            .then_some("install `git`, which is needed for modules from repositories");
+        ExitCode::Local.error("cannot run `git`").caused_by(cause).with_hints(hint).into()
+    }
+
+    /// The error for a source that must not be passed to git.
+    pub(in crate::source) fn bad_git_source(reason: &str) -> Self {
+        ExitCode::Local.error(format!("refused the git source: {reason}")).into()
+    }
+
+    pub(in crate::source) fn no_such_ref(reference: &str) -> Self {
+        let message = format!("the repository has no branch, tag or commit `{reference}`");
+        let error = ExitCode::NotFound.error(message);
+        if reference.len() < 40 && reference.bytes().all(|it| it.is_ascii_hexdigit()) {
+            return error.hint("a short commit id can be ambiguous; use the full one").into();
         }
+        error.with_hints(GitTrouble::NoRef.classify().hints).into()
     }
 }
 

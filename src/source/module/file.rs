@@ -2,7 +2,7 @@
 //! archive (facts/modules 4.4).
 
 use std::io::ErrorKind;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::address::{ModuleSource, Tool, query_pairs, split_query};
 use crate::disk::{self, DiskError, RootedPath};
@@ -52,26 +52,26 @@ pub(super) fn look(url: &str, tool: Tool) -> Result<LocalContent, ModuleFetchErr
     };
     let path = PathBuf::from(path);
     if !path.is_absolute() {
-        return Err(ModuleFetchError::NoLocal { path });
+        return Err(ModuleFetchError::no_local(&path));
     }
     match choice {
-        FormatChoice::Archive(format) => archive(path, format, checksum),
-        FormatChoice::SingleFile => Err(ModuleFetchError::SingleFile),
-        FormatChoice::None if checksum.is_some() => Err(ModuleFetchError::ChecksumOfDirectory),
+        FormatChoice::Archive(format) => archive(&path, format, checksum),
+        FormatChoice::SingleFile => Err(ModuleFetchError::single_file()),
+        FormatChoice::None if checksum.is_some() => Err(ModuleFetchError::checksum_of_directory()),
         FormatChoice::None if path.is_dir() => Ok(LocalContent::Directory(path)),
-        FormatChoice::None => Err(ModuleFetchError::NoLocal { path }),
+        FormatChoice::None => Err(ModuleFetchError::no_local(&path)),
     }
 }
 
 fn archive(
-    path: PathBuf,
+    path: &Path,
     format: ModuleFormat,
     checksum: Option<ModuleChecksum>,
 ) -> Result<LocalContent, ModuleFetchError> {
     if !path.is_file() {
-        return Err(ModuleFetchError::NoLocal { path });
+        return Err(ModuleFetchError::no_local(path));
     }
-    let path = disk::real_path(&path).map_err(DiskError::on("read", &path))?;
+    let path = disk::real_path(path).map_err(DiskError::on("read", path))?;
     Ok(LocalContent::Archive(CheckedArchive { path, format, checksum }))
 }
 

@@ -85,7 +85,7 @@ impl ModuleGetter {
             }
             module = next.whole();
         }
-        Err(ModuleFetchError::TooManyHops { limit: MAX_HOPS })
+        Err(ModuleFetchError::too_many_hops(MAX_HOPS))
     }
 
     /// The server's redirect for an http source that is not an archive; `None` for all other
@@ -231,11 +231,9 @@ pub fn acceptable_redirection(
     url: &str,
     next: NamedModule,
 ) -> Result<NamedModule, ModuleFetchError> {
-    let asked = Url::parse(url).map_err(|_| ModuleFetchError::BadUrl)?;
+    let asked = Url::parse(url).map_err(|_| ModuleFetchError::bad_url())?;
     match next.module.refused_from_server(|to| may_refer_to(&asked, to)) {
-        Some(reason) => {
-            Err(ModuleFetchError::RefusedRedirection { to: next.module.redacted(), reason })
-        }
+        Some(reason) => Err(ModuleFetchError::refused_redirect(&next.module.redacted(), reason)),
         None => Ok(next),
     }
 }

@@ -100,10 +100,10 @@ impl HttpGetter {
             return Err(ModuleFetchError::withheld(&answer.final_url));
         }
         if !answer.is_success() {
-            return Err(ModuleFetchError::Status {
-                url: RedactedUrl::of(&answer.final_url),
-                status: answer.status,
-            });
+            return Err(ModuleFetchError::status(
+                &RedactedUrl::of(&answer.final_url),
+                answer.status,
+            ));
         }
         let in_header = answer.header("x-terraform-get").filter(|it| !it.is_empty());
         let location = in_header.map(str::to_owned).or_else(|| meta_location(&answer.body));
@@ -257,10 +257,10 @@ impl HttpGetter {
         let request = GetRequest { retry: self.retry, ..GetRequest::new(sums_url, SUMS_CAP) };
         let answer = self.http.get(&request).await.map_err(ModuleFetchError::http)?;
         if !answer.is_success() {
-            return Err(ModuleFetchError::Status {
-                url: RedactedUrl::of(&answer.final_url),
-                status: answer.status,
-            });
+            return Err(ModuleFetchError::status(
+                &RedactedUrl::of(&answer.final_url),
+                answer.status,
+            ));
         }
         ModuleChecksum::find(&String::from_utf8_lossy(&answer.body), name)
             .ok_or_else(|| bad().into())
@@ -273,7 +273,7 @@ impl Request {
         let request = Self::parse(text, tool)?;
         match request.choice {
             FormatChoice::Archive(format) => Ok((request, format)),
-            FormatChoice::SingleFile | FormatChoice::None => Err(ModuleFetchError::SingleFile),
+            FormatChoice::SingleFile | FormatChoice::None => Err(ModuleFetchError::single_file()),
         }
     }
 
@@ -281,8 +281,8 @@ impl Request {
     fn is_archive(&self) -> Result<bool, ModuleFetchError> {
         match (self.choice, &self.checksum) {
             (FormatChoice::Archive(_), _) => Ok(true),
-            (FormatChoice::SingleFile, _) => Err(ModuleFetchError::SingleFile),
-            (FormatChoice::None, Some(_)) => Err(ModuleFetchError::ChecksumOfDirectory),
+            (FormatChoice::SingleFile, _) => Err(ModuleFetchError::single_file()),
+            (FormatChoice::None, Some(_)) => Err(ModuleFetchError::checksum_of_directory()),
             (FormatChoice::None, None) => Ok(false),
         }
     }
@@ -290,7 +290,7 @@ impl Request {
     /// Removes `archive`, `checksum` and `filename` from the query. The remaining keys are sorted
     /// and encoded again.
     fn parse(text: &str, tool: Tool) -> Result<Self, ModuleFetchError> {
-        let bad = || ModuleFetchError::BadUrl;
+        let bad = ModuleFetchError::bad_url;
         let mut url = Url::parse(text).map_err(|_| bad())?;
         let mut pairs = query_pairs(url.query().unwrap_or_default()).ok_or_else(bad)?;
         let mut take = |key: &str| {

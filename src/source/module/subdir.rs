@@ -8,6 +8,7 @@ use std::path::Path;
 
 use crate::address::{OutsidePackage, PackageDir};
 use crate::disk::Boundary;
+use crate::failure::ExitCode;
 use crate::source::ModuleFetchError;
 use crate::source::module::name_pattern::NamePattern;
 
@@ -42,15 +43,23 @@ impl Subdir {
     pub fn find(&self, root: &Path) -> Result<PackageDir, ModuleFetchError> {
         match self {
             Self::Literal(dir) if dir.under(root).is_dir() => inside(root, dir.clone()),
-            Self::Literal(dir) => Err(ModuleFetchError::NoSubdir { subdir: dir.to_string() }),
+            Self::Literal(dir) => Err(no_subdir(dir)),
             Self::Pattern(pattern) => find_subdir(root, pattern),
         }
     }
 }
 
+fn no_subdir(subdir: &PackageDir) -> ModuleFetchError {
+    let message = format!("the package has no directory `{subdir}`");
+    ModuleFetchError::Subdir(ExitCode::NotFound.error(message))
+}
+
 /// Finds the only directory of the package in `root` that matches `pattern`. Blocks.
 pub fn find_subdir(root: &Path, pattern: &PackageDir) -> Result<PackageDir, ModuleFetchError> {
-    let several = |count| ModuleFetchError::SeveralSubdirs { subdir: pattern.to_string(), count };
+    let several = |count| {
+        let message = format!("the package has {count} directories that match `{pattern}`");
+        ModuleFetchError::Subdir(ExitCode::NotFound.error(message))
+    };
     let (mut found, mut names) = (vec![String::new()], 0);
     for part in pattern.parts() {
         let (pattern, mut next) = (NamePattern::parse(part), Vec::new());
@@ -64,7 +73,7 @@ pub fn find_subdir(root: &Path, pattern: &PackageDir) -> Result<PackageDir, Modu
     }
     match &found[..] {
         [one] if !root.join(one).is_file() => inside(root, one.parse()?),
-        [] | [_] => Err(ModuleFetchError::NoSubdir { subdir: pattern.to_string() }),
+        [] | [_] => Err(no_subdir(pattern)),
         many => Err(several(many.len())),
     }
 }
@@ -104,6 +113,7 @@ fn inside(root: &Path, dir: PackageDir) -> Result<PackageDir, ModuleFetchError> 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::failure::Diagnostic;
 
     #[test]
     fn patterns_must_match_exactly_one() {
@@ -134,9 +144,8 @@ mod tests {
             std::os::unix::fs::symlink(".", dir.path().join(number.to_string())).unwrap();
         }
         let found = find_subdir(dir.path(), &"*/*/*/*/*/*".parse().unwrap());
-        let Err(ModuleFetchError::SeveralSubdirs { count, .. }) = found else {
-            panic!("{found:?}");
-        };
+        let message = found.unwrap_err().to_string();
+        let count: usize = message.split(' ').find_map(|word| word.parse().ok()).unwrap();
         assert!(count < 2 * MOST_MATCHES, "{count}");
     }
 
@@ -150,7 +159,7 @@ mod tests {
             std::os::unix::fs::symlink("large", dir.path().join(format!("l{number}"))).unwrap();
         }
         let found = find_subdir(dir.path(), &"l*/z*".parse().unwrap());
-        assert!(matches!(found, Err(ModuleFetchError::SeveralSubdirs { .. })), "{found:?}");
+        assert!(found.unwrap_err().to_string().contains("directories that match"));
     }
 
     #[cfg(unix)]
@@ -163,7 +172,7 @@ mod tests {
         std::os::unix::fs::symlink("in", root.join("near")).unwrap();
         for subdir in ["up", "u*"] {
             let found = find_subdir(&root, &subdir.parse().unwrap());
-            assert!(matches!(found, Err(ModuleFetchError::SubdirOutside(_))), "{found:?}");
+            assert_eq!(Diagnostic::from(found.unwrap_err()).exit_code(), ExitCode::Verification);
         }
         let literal = |subdir: &str| Subdir::Literal(subdir.parse().unwrap()).find(&root);
         assert!(literal("up").is_err());

@@ -147,7 +147,7 @@ impl OciTree {
         while let Some((found, name)) = pulls.try_next().await? {
             taken += found.as_ref().map_or(0, PulledManifest::memory);
             if taken > ROOM_OF_ONE {
-                return Err(OciError::TooLarge { repository: repository.clone() });
+                return Err(OciError::too_large(repository));
             }
             pulled.extend(found.map(|found| (name, Arc::new(found))));
         }

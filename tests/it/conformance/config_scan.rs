@@ -120,17 +120,7 @@ fn walk(root: &Path, tool: Tool) -> Result<Tree, ScanError> {
                 tree.errors.insert("module_dir_missing");
             }
             ModuleProblem::Scan(error) => return Err(error),
-            ModuleProblem::Constraints(_)
-            | ModuleProblem::Key(_)
-            | ModuleProblem::Name(_)
-            | ModuleProblem::SameKey(_)
-            | ModuleProblem::TooDeep(_)
-            | ModuleProblem::TooMany(_)
-            | ModuleProblem::SameDirectory(_)
-            | ModuleProblem::Installed { .. }
-            | ModuleProblem::NotInstalled
-            | ModuleProblem::InGit
-            | ModuleProblem::InvalidOutside => panic!("{}", failure.problem),
+            ModuleProblem::Other(_) => panic!("{}", failure.problem),
         }
     }
     for addr in

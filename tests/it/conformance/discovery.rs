@@ -1,9 +1,9 @@
 //! `discovery.json`, the cases that are no whole registries: URLs of services, and answers to one discovery request.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use provender::registry::{DiscoveryError, ServiceId, Services};
+use provender::failure::Diagnostic;
+use provender::registry::{ServiceId, Services};
 use serde_json::Value;
 
 use super::registry_client::{Clients, hostname, wait_for};
@@ -39,8 +39,12 @@ fn service_url(case: &Value) -> Result<(), String> {
     let outcome = Services::new(host, base, values).url(service_id(id));
     match case["expect"]["url"].as_str() {
         Some(url) => same(&outcome.map_err(|e| e.to_string())?.as_str(), &url),
-        None => same(&matches!(outcome, Err(DiscoveryError::ServiceUrl { .. })), &true),
+        None => same(&fails_with(outcome, "has the invalid URL"), &true),
     }
+}
+
+fn fails_with<T>(outcome: Result<T, Diagnostic>, message: &str) -> bool {
+    outcome.is_err_and(|error| error.to_string().contains(message))
 }
 
 /// A service id for the rest of the process: those of the program are constants.
@@ -53,20 +57,18 @@ fn discover(case: &Value) -> Result<(), String> {
     let found = wait_for(Clients::of(&server).discovery().services(&hostname(&server)));
     let expect = &case["expect"];
     if expect == "error" {
-        let is_malformed =
-            |error: Arc<DiscoveryError>| matches!(*error, DiscoveryError::Malformed { .. });
-        return same(&found.is_err_and(is_malformed), &true);
+        return same(&fails_with(found, "is malformed"), &true);
     }
     let services = found.map_err(|error| error.to_string())?;
     if expect == "no services, no error" {
         let absent = services.url(ServiceId::PROVIDERS_V1);
-        return same(&matches!(absent, Err(DiscoveryError::NotOffered { .. })), &true);
+        return same(&fails_with(absent, "does not offer"), &true);
     }
     for (id, url) in expect["services"].as_object().expect("expected services") {
         let got = services.url(service_id(id));
         if url.as_str().is_some_and(|url| url.starts_with("http:")) {
             // The tools go from https to http here.
-            same(&matches!(got, Err(DiscoveryError::ServiceUrl { .. })), &true)?;
+            same(&fails_with(got, "has the invalid URL"), &true)?;
             continue;
         }
         let got = got.map_err(|error| error.to_string())?;

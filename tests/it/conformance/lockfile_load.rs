@@ -103,7 +103,7 @@ fn compare_problems(error: &HclFileError, case: &Value) -> Result<(), String> {
         let got: Vec<(u64, &str)> = error
             .problems
             .iter()
-            .map(|problem| (problem.line as u64, summary_of(&problem.refusal.text)))
+            .map(|problem| (problem.position.line as u64, summary_of(&problem.refusal.text)))
             .collect();
         return same(&got, &expected);
     }

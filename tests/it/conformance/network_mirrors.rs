@@ -124,6 +124,6 @@ fn redirect_loop() -> Result<(), String> {
     server.route(INDEX, Reply::redirect(INDEX));
     let source = source(&server, &server.url("/"), &Environment::default());
     let error = wait_for(source.available_versions(&demo().addr)).expect_err("it has no end");
-    same(&matches!(error, SourceError::NetworkMirror(_)), &true)?;
+    same(&matches!(error, SourceError::Other(_)), &true)?;
     same(&error.is_absence(), &false)
 }

@@ -8,7 +8,7 @@ use provender::config::cli_config::{
     CliConfigProblem, InstallationMethod, InstallationProblem, MethodKind, Place,
 };
 use provender::config::{CliConfig, Environment};
-use provender::document::hcl1::Position;
+use provender::failure::Position;
 use serde_json::Value;
 
 use super::support::{Report, cases, same, text};

@@ -38,7 +38,8 @@ fn read(path: &Path) -> Result<(), String> {
         Err(error) => {
             println!("  {name} is refused: {error}");
             let lines = 1..=text.lines().count();
-            let is_placed = error.problems.iter().all(|problem| lines.contains(&problem.line));
+            let is_placed =
+                error.problems.iter().all(|problem| lines.contains(&problem.position.line));
             if is_placed && !error.problems.is_empty() {
                 return Ok(());
             }

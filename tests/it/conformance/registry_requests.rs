@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 
 use provender::config::Environment;
 use provender::document::PackageId;
-use provender::registry::{CallError, RegistryError};
+use provender::failure::{Classify, with_causes};
+use provender::registry::RegistryError;
 use serde_json::{Value, json};
 
 use super::registry_client::{Clients, hostname, provider, wait_for};
@@ -87,11 +88,7 @@ fn no_service(case: &Value) -> Result<(), String> {
     let server = TestServer::empty();
     server.route(paths::DISCOVERY, Reply::json(&case["discovery"]));
     let error = listed(&server, &Clients::of(&server)).expect_err("there is no registry");
-    let is_absent = matches!(
-        *error,
-        RegistryError::Call(CallError::Discovery { ref source, .. })
-            if source.to_string().contains("does not offer a registry of this kind")
-    );
+    let is_absent = with_causes(&error).contains("does not offer a registry of this kind");
     same(&is_absent, &true).map_err(|_| error.to_string())
 }
 
@@ -99,7 +96,7 @@ fn connection_closed(case: &Value) -> Result<(), String> {
     let server = vectors::serve_hang_ups(&paths::versions(ADDRESS));
     announce(&server);
     let error = listed(&server, &Clients::of(&server)).expect_err("nobody answers");
-    let is_request = matches!(*error, RegistryError::Call(CallError::Request { .. }));
+    let is_request = error.to_string().starts_with("cannot get the versions");
     same(&is_request, &true).map_err(|_| error.to_string())?;
     let attempts = server.requests_for(&paths::versions(ADDRESS)).len();
     same(&json!(attempts), &case["expect"]["attempts"])
@@ -118,12 +115,13 @@ fn closest_protocol(case: &Value) -> Result<(), String> {
         platform: "linux_amd64".parse().expect("a platform"),
     };
     let outcome = wait_for(Clients::of(&server).registry().package(&id));
-    match outcome {
-        Err(RegistryError::ProtocolUnsupported { newest, .. }) => {
-            same(&json!(newest.map(|version| version.to_string())), &case["expect"]["suggestion"])
-        }
-        other => Err(format!("got {other:?}")),
-    }
+    let error = outcome.expect_err("the protocol is not supported");
+    same(&error.to_string().contains("uses plugin protocol 4.0"), &true)?;
+    let hint = error.hints()[0].to_string();
+    same(
+        &json!(hint.strip_prefix("the newest supported version is ")),
+        &case["expect"]["suggestion"],
+    )
 }
 
 /// The environment of a user with a `credentials` block for `server`, and perhaps a variable. The file lives as long as

@@ -11,7 +11,7 @@ fn parse(text: &str) -> ProjectFile {
 fn problems(text: &str) -> Vec<String> {
     let error = ProjectFile::parse(text, "provender.hcl").unwrap_err();
     let problems = error.problems.iter();
-    problems.map(|problem| format!("{}: {}", problem.line, problem.refusal.text)).collect()
+    problems.map(|problem| format!("{}: {}", problem.position.line, problem.refusal.text)).collect()
 }
 
 #[test]

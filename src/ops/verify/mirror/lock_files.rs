@@ -140,7 +140,7 @@ impl Run<'_> {
                 weight: self.fetcher.weight(&meta).max(size_on_disk(&meta.location)),
                 work: Work { meta: Box::new(meta), locks },
             },
-            Err(error) if is_absent(&error) || matches!(error, SourceError::Unproved { .. }) => {
+            Err(error) if is_absent(&error) || matches!(error, SourceError::Unproved(_)) => {
                 let kind =
                     if is_absent(&error) { FindingKind::Missing } else { FindingKind::Mismatch };
                 let text = with_causes(&error);
@@ -396,7 +396,7 @@ fn of_directory(id: PackageId, path: PathBuf) -> Result<Examined, PackageFailure
             let hashes = Hashes::Directory(package.h1().clone());
             Ok(Examined::Hashes(hashes, Known::default()))
         }
-        Err(error) => wrong_or_failed(PackageFailure::Unpacked(error.into())),
+        Err(error) => wrong_or_failed(PackageFailure::Unpacked(error)),
     }
 }
 

@@ -33,16 +33,19 @@ fn providers_commands_need_installed_modules() {
     let scene = Scene::usual();
     let call = format!("module \"far\" {{\n  source = \"{HOST}/acme/far/any\"\n}}\n");
     scene.cx.write("main.tf", call + &module([("acme/net", "")]));
-    assert_snapshot!(scene.run(["providers", "lock"]), @"
+    assert_snapshot!(scene.run(["providers", "lock"]), @r#"
     code: 1
     --- stdout
     1 failure
     --- stderr
     error: cannot use module `far` ([TEMP]/place/main.tf:1)
       caused by: it is not installed, and it may require providers
+        |
+      1 | module "far" {
+        | ^^^^^^
 
     hint: run `provender install --modules-only` first
-    ");
+    "#);
     assert_eq!(scene.lock_file(), None);
     let outcome = scene.run(["providers", "mirror", "mirror"]).expect_code(1);
     assert!(outcome.stderr.contains("cannot use module `far`"), "{outcome}");

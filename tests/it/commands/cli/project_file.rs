@@ -38,15 +38,21 @@ fn locked(scene: &Scene) -> Option<String> {
 fn a_typo_is_reported_with_its_line_and_nothing_changes() {
     let scene = scene("platforms = [\"linux_amd64\"]\ndney \"acme/net\" {}\n\nmin_agee = 1\n");
     scene.root([("acme/net", "")]);
-    assert_snapshot!(scene.install([]), @"
+    assert_snapshot!(scene.install([]), @r#"
     code: 2
     --- stdout
     --- stderr
     error: cannot use the project file `[TEMP]/place/provender.hcl`
       caused by: it has 2 problems
       line 2, column 1: unknown block `dney`; did you mean `deny`?
+        |
+      2 | dney "***" {}
+        | ^^^^
       line 4, column 1: unknown argument `min_agee`; did you mean `min_age`?
-    ");
+        |
+      4 | min_agee = ***
+        | ^^^^^^^^
+    "#);
     assert_eq!(scene.lock_file(), None);
     scene.run(["cache", "info"]).expect_code(0);
 }

@@ -167,13 +167,16 @@ fn unreadable_lock_file_is_told_with_its_line() {
     scene.root([("acme/net", "")]);
     scene.cx.write(".terraform.lock.hcl", "provider \"x\" {\n");
     let outcome = scene.install([]);
-    assert_snapshot!(outcome, @"
+    assert_snapshot!(outcome, @r#"
     code: 1
     --- stdout
     --- stderr
     error: cannot use the lock file `[TEMP]/place/.terraform.lock.hcl`
       caused by: line 1, column 14: syntax error: this bracket is not closed
-    ");
+        |
+      1 | provider "x" {
+        |              ^
+    "#);
     assert_eq!(scene.registry.request_lines(), [""; 0]);
 }
 

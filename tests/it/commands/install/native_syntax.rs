@@ -86,11 +86,14 @@ fn tests_may_call_examples_of_the_module() {
 fn a_syntax_error_is_shown_with_its_place() {
     let scene = Scene::usual();
     scene.cx.write("main.tf", "module \"a\" {\n  source = \"./a\" +\n}\n");
-    assert_snapshot!(scene.install([]), @"
+    assert_snapshot!(scene.install([]), @r#"
     code: 1
     --- stdout
     --- stderr
     error: the configuration in `[TEMP]/place` is invalid
       [TEMP]/place/main.tf:2:19: syntax error: expected a value
-    ");
+        |
+      2 |   source = "./a" +
+        |                   ^
+    "#);
 }

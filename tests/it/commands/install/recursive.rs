@@ -194,6 +194,9 @@ fn failing_root_module_does_not_stop_the_others() {
     error: cannot install the root module `d`
       caused by: the configuration in `[TEMP]/place/d` is invalid
       [TEMP]/place/d/main.tf:1:3: syntax error: this bracket is not closed
+        |
+      1 | x {
+        |   ^
     error: cannot install the root module `e`
       caused by: no version of `registry.example.test/acme/net` matches `>= 9.0.0`
 

@@ -183,7 +183,31 @@ fn configuration_that_does_not_parse_is_told_with_its_line() {
     --- stderr
     error: the configuration in `[TEMP]/place` is invalid
       [TEMP]/place/main.tf:2:22: syntax error: this bracket is not closed
+        |
+      2 |   required_providers {
+        |                      ^
     ");
+}
+
+#[test]
+fn each_problem_of_a_configuration_shows_its_line() {
+    let scene = Scene::usual();
+    let call = "module \"net\" {\n  source  = \"./net\"\n  version = \"1.0\"\n}\n";
+    scene.cx.write("main.tf", format!("{call}\nmodule \"dns\" {{}}\n"));
+    assert_snapshot!(scene.install([]), @r#"
+    code: 1
+    --- stdout
+    --- stderr
+    error: the configuration in `[TEMP]/place` is invalid
+      [TEMP]/place/main.tf:3:3: the module call `net` has a `version`, but its source is not a registry address
+        |
+      3 |   version = "1.0"
+        |   ^^^^^^^
+      [TEMP]/place/main.tf:6:1: the module call `dns` has no `source`
+        |
+      6 | module "dns" {}
+        | ^^^^^^
+    "#);
 }
 
 #[test]

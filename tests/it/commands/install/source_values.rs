@@ -70,7 +70,7 @@ fn a_source_without_a_value_stops_nothing_else() {
     let lock = scene.cx.read(".terraform.lock.hcl");
     // Now only the module that is not known may require the provider.
     scene.cx.write("main.tf", &locked);
-    assert_snapshot!(scene.install([]), @"
+    assert_snapshot!(scene.install([]), @r#"
     code: 12
     --- stdout
     kept 1 provider in [TIME], 1 failure
@@ -78,9 +78,12 @@ fn a_source_without_a_value_stops_nothing_else() {
     error: cannot use module `m` ([TEMP]/place/main.tf:5)
       caused by: its source or version cannot be computed
       caused by: the variable `v` has no value
+        |
+      5 | module "m" {
+        | ^^^^^^
 
     hint: set it with `--var v=VALUE`, with `--var-file FILE` or in `terraform.tfvars`
-    ");
+    "#);
     assert_eq!(scene.cx.read(".terraform.lock.hcl"), lock);
     scene.cx.write("main.tf", locked + &far());
     let outcome = scene.install([]).expect_code(12);

@@ -461,6 +461,9 @@ fn a_module_lock_that_cannot_be_understood_is_told_by_line_and_column() {
     --- stderr
     error: cannot use the module lock `[TEMP]/place/.provender.lock.hcl`
       caused by: line 2, column 3: unknown argument `signed_by`
+        |
+      2 |   signed_by = ***
+        |   ^^^^^^^^^
 
     hint: if the file was written by a newer version of `provender`, use that version
     ");

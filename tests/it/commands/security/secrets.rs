@@ -842,3 +842,67 @@ fn named_lock_file_that_is_a_link_out_of_the_repository_is_not_quoted() {
     let outcome = scene.cx.run(["verify", "--registry", "--lock", "lock.hcl"]);
     assert!(outcome.code != 0 && !outcome.to_string().contains("hunter2"), "{outcome}");
 }
+
+#[test]
+fn the_line_below_an_error_shows_no_secret() {
+    let scene = Scene::usual();
+    for (name, text) in [
+        ("a.tf", "locals {\n  password = \"hunter2\n}\n"),
+        ("b.tf", "module \"b\" { source = \"git::https://ci:hunter2@h.test/a?key=hunter2\", }\n"),
+        ("c.tf", "hunter2 # hunter2\n"),
+        ("d.tf.json", "{\"locals\": {\"token\": \"hunter2\" 1}}"),
+    ] {
+        scene.cx.write(name, text);
+    }
+    assert_snapshot!(scene.install([]), @r#"
+    code: 1
+    --- stdout
+    --- stderr
+    error: the configuration in `[TEMP]/place` is invalid
+      [TEMP]/place/a.tf:2:22: syntax error: a quoted string must end on the same line; expected `"`
+        |
+      2 |   password = "***
+        |                  ^
+      [TEMP]/place/b.tf:1:69: syntax error: expected the end of the expression
+        |
+      1 | module "b" { source = "git::https://***@h.test/a?key=***", }
+        |                                                          ^
+      [TEMP]/place/c.tf:1:9: syntax error: expected `=`, a label or `{`
+        |
+      1 | *** # ***
+        |     ^^^^^
+      [TEMP]/place/d.tf.json:1:32: syntax error: expected `,` or `}` at line 1 column 32
+        |
+      1 | {"locals": {"token": "***" ***}}
+        |                            ^^^
+    "#);
+    let outcome = scene.install(["--json"]);
+    assert!(
+        !outcome.stdout.contains(" | ") && !outcome.to_string().contains("hunter2"),
+        "{outcome}"
+    );
+}
+
+#[test]
+fn no_line_is_shown_of_a_linked_file_or_of_one_outside_the_repository() {
+    let scene = Scene::usual();
+    scene.cx.write(".git/HEAD", "");
+    scene.cx.write("secret.tfvars", "hunter2 = [\n");
+    let outside = scene.cx.path("outside");
+    fs::create_dir(&outside).unwrap();
+    fs::write(outside.join("main.tf"), "hunter2 = [\n").unwrap();
+    let shows_no_line = || {
+        let outcome = scene.install([]);
+        assert!(outcome.stderr.contains("syntax error"), "{outcome}");
+        assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
+    };
+    scene.cx.write("main.tf", "module \"m\" {\n  source = \"../outside\"\n}\n");
+    shows_no_line();
+    scene.root([("acme/net", "")]);
+    for name in ["a.tf", ".terraform.lock.hcl", ".provender.lock.hcl", "provender.hcl"] {
+        let link = scene.cx.work().join(name);
+        symlink("secret.tfvars", &link).unwrap();
+        shows_no_line();
+        fs::remove_file(link).unwrap();
+    }
+}

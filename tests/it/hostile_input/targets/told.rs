@@ -1,11 +1,10 @@
 //! Strangers also control the text of errors, so building the messages is part of the search.
 
-use provender::failure::Classify;
-use provender::failure::with_causes;
+use provender::failure::{Diagnostic, with_causes};
 
 /// The value, or nothing once the error has been told in full.
-pub(super) fn told<T, E: Classify>(outcome: Result<T, E>) -> Option<T> {
-    match outcome {
+pub(super) fn told<T, E: Into<Diagnostic>>(outcome: Result<T, E>) -> Option<T> {
+    match outcome.map_err(Into::<Diagnostic>::into) {
         Ok(value) => Some(value),
         Err(error) => {
             assert!(
