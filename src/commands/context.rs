@@ -659,7 +659,7 @@ fn variables(cli: &Cli, dir: &Path) -> Result<Vec<GivenVariable>, Diagnostic> {
             let file = dir.join(file);
             if file.is_dir() || !file.exists() {
                 let error = format!("`{}` is not a file", file.display());
-                return Err(ExitCode::Local.error(error).into());
+                return Err(ExitCode::Local.error(error));
             }
             Ok(GivenVariable::File(file))
         }

@@ -294,12 +294,12 @@ impl MirrorArgs {
                     failures.clear();
                 }
                 if let Some(failure) = failures.into_iter().next() {
-                    return Err(failure.into());
+                    return Err(failure);
                 }
             }
             let asked = self.asked(&context, &share)?;
             if let Some(failure) = asked.failures.into_iter().next() {
-                return Err(failure.into());
+                return Err(failure);
             }
             wishes.extend(asked.wishes);
             for module in asked.modules {
@@ -534,7 +534,7 @@ impl MirrorArgs {
         let receipt = receipt?;
         let missing = || {
             let error = ExitCode::Local.error(format!("`{}` does not exist", path.display()));
-            error.hint(hint!("create it with ", ["list", "--mirror", "DIR", "--json"])).into()
+            error.hint(hint!("create it with ", ["list", "--mirror", "DIR", "--json"]))
         };
         receipt.ok_or_else(missing)
     }
@@ -639,9 +639,7 @@ impl MirrorArgs {
         match paths.find(|path| !context.path(path).exists()) {
             Some(path) => {
                 let error = ExitCode::Local.error(format!("`{}` does not exist", path.display()));
-                Err(error
-                    .hint("write addresses before `--root` and `--lock`, or after `--`")
-                    .into())
+                Err(error.hint("write addresses before `--root` and `--lock`, or after `--`"))
             }
             None => Ok(()),
         }

@@ -87,7 +87,7 @@ pub(in crate::ops) async fn ask_for_code(
         let error = format!("no response from the browser within {seconds} second{plural}");
         let error = ExitCode::Authentication.error(error);
         let error = error.hint("allow more time with `--timeout SECONDS`");
-        return Err(error.hint("if the browser is on another machine, use `--no-browser`").into());
+        return Err(error.hint("if the browser is on another machine, use `--no-browser`"));
     };
     let (callback, arrival) = came?;
     let code = match callback {
@@ -96,20 +96,20 @@ pub(in crate::ops) async fn ask_for_code(
             other.map_or(Ok(code), |issuer| {
                 let host = login.host;
                 let error = format!("the login to `{host}` was answered by `{issuer}`, which `{host}` does not list for its logins");
-                Err(ExitCode::Authentication.error(error).hint(by_hand(host)).into())
+                Err(ExitCode::Authentication.error(error).hint(by_hand(host)))
             })
         }
         Callback::Refused(refusal) => {
             let error = format!("`{}` refused the login: {refusal}", login.host);
             let error = ExitCode::Authentication.error(error);
-            Err(error.hint("try again and allow the login in the browser").into())
+            Err(error.hint("try again and allow the login in the browser"))
         }
     };
     Ok(GivenCode { code, arrival, verifier, port, _server: server })
 }
 
 pub(super) fn no_response() -> Diagnostic {
-    ExitCode::Local.error("the sockets for the browser's response failed").into()
+    ExitCode::Local.error("the sockets for the browser's response failed")
 }
 
 /// Shows the URL before starting the browser, because a launcher may hang or wrongly report

@@ -72,7 +72,7 @@ pub(in crate::ops) async fn confirm_hosts(
     for other in &others {
         let question = format!("type `{other}` if `{host}` may use your account there: ");
         let answer = asked(dialog, move |dialog| dialog.ask(&question)).await;
-        if answer.map_err(input)?.trim() != other {
+        if answer.map_err(|error| input(&error))?.trim() != other {
             return Err(refused());
         }
     }

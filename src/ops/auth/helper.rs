@@ -22,14 +22,14 @@ pub fn install_helper(program: &Path, place: Option<HelperPlace>) -> Result<Path
         let error = ExitCode::Local.error(error).hint(
             "set `XDG_DATA_HOME` wherever `tofu` runs, and install the helper with `--tool tofu`",
         );
-        return Err(error.hint(format!("or move the `*.tfrc` and `*.tfrc.json` files from `{hidden}` to `~/.terraform.d`, which both tools read")).into());
+        return Err(error.hint(format!("or move the `*.tfrc` and `*.tfrc.json` files from `{hidden}` to `~/.terraform.d`, which both tools read")));
     }
     disk::create_private_dir_all(&dir)?;
     let place = dir.join(format!("{HELPER_PROGRAM}{}", std::env::consts::EXE_SUFFIX));
     if place.symlink_metadata().is_ok() && !is_ours(&place, program) {
         let place = place.display();
         let error = format!("`{place}` already exists and is not this program");
-        return Err(ExitCode::Local.error(error).hint(format!("move `{place}` away")).into());
+        return Err(ExitCode::Local.error(error).hint(format!("move `{place}` away")));
     }
     put(program, &place).map_err(|source| DiskError {
         action: "install the helper as",

@@ -84,7 +84,7 @@ pub async fn log_in(
     match request.from {
         TokenFrom::StandardInput => login.with_given_token().await,
         TokenFrom::Host { .. } if !parts.is_online => {
-            Err(ExitCode::Usage.error("cannot log in with `--offline`").into())
+            Err(ExitCode::Usage.error("cannot log in with `--offline`"))
         }
         TokenFrom::Host { browser, timeout } => login.by_host(browser, timeout).await,
     }

@@ -64,12 +64,12 @@ pub async fn auth_token(host: &Hostname, credentials: &Credentials) -> Result<Se
     if let Some(source) = credentials.without_token(host) {
         let error = ExitCode::Authentication.error(format!("{source} has no usable token"));
         let hint = "fix the token there; it must be text without control characters";
-        return Err(error.hint(hint).into());
+        return Err(error.hint(hint));
     }
     if let Some(found) = credentials.from_helper(host).await.map_err(StorageError::from)? {
         return Ok(found.token);
     }
     credentials.warn_of_unread(host);
     let error = ExitCode::Authentication.error(format!("there is no token for `{host}`"));
-    Err(error.hint(hint!("log in with ", ["login", host])).hint(by_hand(host)).into())
+    Err(error.hint(hint!("log in with ", ["login", host])).hint(by_hand(host)))
 }

@@ -69,7 +69,7 @@ fn given_token(host: &Hostname, answer: io::Result<Secret>) -> Result<Secret, Di
     match answer {
         Ok(token) => clean_token(host, &token),
         Err(error) if [UnexpectedEof, InvalidData].contains(&error.kind()) => Err(no_token(host)),
-        Err(error) => Err(input(error)),
+        Err(error) => Err(input(&error)),
     }
 }
 
@@ -81,14 +81,14 @@ fn clean_token(host: &Hostname, given: &Secret) -> Result<Secret, Diagnostic> {
 
 fn no_token(host: &Hostname) -> Diagnostic {
     let error = ExitCode::Authentication.error(format!("the input for `{host}` is not a token"));
-    error.hint("enter only the token, on one line").into()
+    error.hint("enter only the token, on one line")
 }
 
-pub(in crate::ops) fn input(error: io::Error) -> Diagnostic {
+pub(in crate::ops) fn input(error: &io::Error) -> Diagnostic {
     if error.kind() == io::ErrorKind::Interrupted {
         return ExitCode::Interrupted.error("interrupted");
     }
-    ExitCode::Local.error("cannot read the answer").caused_by(&error)
+    ExitCode::Local.error("cannot read the answer").caused_by(error)
 }
 
 /// Checks the token with the API. Returns the user name, if the answer contains one.
@@ -116,7 +116,7 @@ pub(in crate::ops) async fn check_token(
     if answer.status != 200 || !answer.token_sent {
         let error = format!("`{host}` does not accept the token ({})", answer.status);
         let hint = "create a new token on the host's settings page and try again";
-        return Err(ExitCode::Authentication.error(error).hint(hint).into());
+        return Err(ExitCode::Authentication.error(error).hint(hint));
     }
     let account: Option<Value> = serde_json::from_slice(&answer.body).ok();
     let name =
@@ -134,10 +134,10 @@ pub(in crate::ops) async fn ask_for_password(
 ) -> Result<TokenResponse, Diagnostic> {
     let question = format!("user name for {host}: ");
     let username = asked(dialog, move |dialog| dialog.ask(&question)).await;
-    let username = username.map_err(input)?;
+    let username = username.map_err(|error| input(&error))?;
     let question = format!("password for {host} (not shown): ");
     let password = asked(dialog, move |dialog| dialog.ask_hidden(&question)).await;
-    let password = password.map_err(input)?;
+    let password = password.map_err(|error| input(&error))?;
     let scope = service.scopes.join(" ");
     let fields = password_fields(&service.client, username.trim(), password.expose(), &scope);
     let answer = request_token(http, token_endpoint, &fields).await;

@@ -64,7 +64,7 @@ pub fn login_way(host: &Hostname, services: &Services) -> Result<LoginWay, Diagn
                     "host `{host}` only supports login services that `provender` does not know: `{others}`"
                 )
             };
-            Err(ExitCode::NotFound.error(error).hint(by_hand(&host)).into())
+            Err(ExitCode::NotFound.error(error).hint(by_hand(&host)))
         }
     }
 }
